@@ -25,7 +25,8 @@ import java.util.function.IntPredicate;
  */
 public final class MembershipRun {
     private static final int NODES = 4;
-    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, 2000, 500);
+    /** Every round copies all that was written before it. */
+    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, 200, 500);
     /** The command alone takes a second to start. */
     private static final int STEP_MS_MAX = 4000;
 
