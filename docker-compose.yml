@@ -10,6 +10,8 @@
 x-environment: &environment
   VARVE_NODE_CLUSTER_ID: ${VARVE_CLUSTER_ID:-VmFydmVDb21wb3NlRGVtbw}
   VARVE_NODE_QUORUM_VOTERS: 1@varve-1:7173:7172,2@varve-2:7173:7172,3@varve-3:7173:7172
+  # Whoever reaches a port may do everything, so ports are published on 127.0.0.1 only (docs/security.md).
+  VARVE_NODE_SECURITY: open
   VARVE_NODE_PEER_BIND: 0.0.0.0:7172
   VARVE_NODE_RAFT_BIND: 0.0.0.0:7173
   VARVE_NODE_LOG_LEVEL: ${VARVE_LOG_LEVEL:-info}

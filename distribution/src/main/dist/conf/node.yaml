@@ -26,8 +26,10 @@ storage.directories: [/var/lib/varve]
 #quorum.voters: ["1@node-1.example.com:7173:7172", "2@node-2.example.com:7173:7172", "3@node-3.example.com:7173:7172"]
 #raft.bind: 0.0.0.0:7173
 #peer.bind: 0.0.0.0:7172
-# Encrypted, and for nodes with a certificate only: with varve cert's files in each one's tls.directory, first mixed on all nodes.
-#peer.tls: strict
+
+# TLS and logins for every port, with varve cert's files in tls.directory. docs/security.md has the steps for a running cluster.
+#security: on
+#admin.file: /etc/varve/admin
 
 # What new topics have unless they are created with something else.
 #topic.default.retention.ms: 7d

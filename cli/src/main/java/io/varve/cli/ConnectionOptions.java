@@ -3,14 +3,18 @@ package io.varve.cli;
 
 import io.varve.cli.local.LocalNodes;
 import io.varve.cli.local.LocalSecurity;
-import io.varve.client.Credentials;
+import io.varve.cli.profile.Profile;
+import io.varve.cli.profile.Profiles;
 import io.varve.client.Tls;
 import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.SecurityMessages;
 import io.varve.proto.UserPath;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -28,7 +32,7 @@ public final class ConnectionOptions {
             names = {"-b", "--bootstrap"},
             paramLabel = "HOST:PORT[,...]",
             description =
-                    "A node of the cluster, or several (default: VARVE_BOOTSTRAP, else the nodes of varve local that run,"
+                    "A node of the cluster, or several (default: VARVE_BOOTSTRAP, else that of the profile, else the nodes of varve local that run,"
                             + " else " + DEFAULT_BOOTSTRAP + ").")
     private @Nullable String bootstrap;
 
@@ -46,23 +50,37 @@ public final class ConnectionOptions {
                     "How long to wait for an answer (default: VARVE_TIMEOUT, else 60s, and less where nothing runs).")
     private @Nullable Duration timeout;
 
+    @Option(
+            names = "--profile",
+            paramLabel = "NAME",
+            description =
+                    "Cluster and login, as varve profile keeps them (default: VARVE_PROFILE, else the one in use).")
+    private @Nullable String profile;
+
     @Mixin
-    private LoginOptions login = new LoginOptions();
+    private LoginOptions login = new LoginOptions(this::isGiven);
 
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
     /**
-     * The option of the command, else the one before it, else the variable, else the nodes that run of a local cluster in
+     * The option of the command, else the one before it, else --profile, else the variable, else a profile, else the nodes that run of a local cluster in
      * its usual place (any one of them may be down), else the default.
      */
     public String bootstrap(Console console) {
         return Optional.ofNullable(bootstrap)
                 .or(this::beforeCommand)
                 .or(() -> login.ownersAddress(console))
-                .or(() -> console.variable("VARVE_BOOTSTRAP"))
+                .or(() -> variable(console, "VARVE_BOOTSTRAP"))
+                .or(() -> Profile.given(profile(console).bootstrap()))
                 .or(() -> LocalNodes.bootstrap(LocalNodes.DEFAULT_DIRECTORY))
                 .orElse(DEFAULT_BOOTSTRAP);
+    }
+
+    private boolean isGiven(String option) {
+        return option.equals("--profile")
+                ? profile != null
+                : bootstrap != null || beforeCommand().isPresent();
     }
 
     private Optional<String> beforeCommand() {
@@ -71,22 +89,53 @@ public final class ConnectionOptions {
                 : Optional.empty();
     }
 
-    /** Where the cluster is the local one because nothing else was said. */
-    private Optional<LocalSecurity> ofLocalCluster(Console console) {
-        LocalSecurity security = LocalSecurity.in(LocalNodes.DEFAULT_DIRECTORY);
-        return security.isOn()
-                        && LocalNodes.bootstrap(LocalNodes.DEFAULT_DIRECTORY)
-                                .filter(bootstrap(console)::equals)
-                                .isPresent()
-                ? Optional.of(security)
+    /** No variable that was left over mixes another cluster into a profile that somebody has named. */
+    private Optional<String> variable(Console console, String name) {
+        return profile == null && console.variable("VARVE_PROFILE").isEmpty()
+                ? console.variable(name)
                 : Optional.empty();
     }
 
-    private Optional<Path> authorities(Console console) {
-        return Optional.ofNullable(authorities)
-                .or(() -> login.ownersAuthorities(console))
-                .or(() -> console.variable("VARVE_CA").map(text -> UserPath.of(text, console.environment())))
-                .or(() -> ofLocalCluster(console).map(LocalSecurity::authorities));
+    /** One that nobody has named does not lend its login to another cluster that somebody has. */
+    private Profile profile(Console console) {
+        Profiles all = new Profiles(console);
+        Optional<String> named = Optional.ofNullable(profile).or(() -> console.variable("VARVE_PROFILE"));
+        if (login.ownersAddress(console).isPresent()) {
+            return Profile.NONE;
+        }
+        if (named.isPresent()) {
+            return all.get(named.get());
+        }
+        if (bootstrap != null
+                || beforeCommand().or(() -> console.variable("VARVE_BOOTSTRAP")).isPresent()) {
+            return Profile.NONE;
+        }
+        LocalSecurity local = LocalSecurity.in(LocalNodes.DEFAULT_DIRECTORY);
+        return all.inUse()
+                .map(all::get)
+                .or(() -> local.isOn()
+                        ? LocalNodes.bootstrap(LocalNodes.DEFAULT_DIRECTORY).map(local::profile)
+                        : Optional.empty())
+                .orElse(Profile.NONE);
+    }
+
+    private void secure(VarveClient.Builder builder, Console console) {
+        Profile kept = profile(console);
+        Function<String, Optional<String>> variables = name -> variable(console, name);
+        Profile who = login.over(kept, variables, console);
+        Optional<Path> trusted = Optional.ofNullable(authorities)
+                .or(() -> login.ownersAddress(console).isPresent()
+                        ? login.ownersAuthorities(console)
+                        : variables
+                                .apply("VARVE_CA")
+                                .or(() -> Profile.given(kept.ca()))
+                                .map(text -> UserPath.of(text, console.environment())));
+        tls(
+                        trusted,
+                        Profile.given(who.cert()).map(Path::of),
+                        Profile.given(who.key()).map(Path::of))
+                .ifPresent(builder::tls);
+        login.credentials(who, console).ifPresent(builder::credentials);
     }
 
     /** How long to wait for any answer. */
@@ -99,19 +148,19 @@ public final class ConnectionOptions {
     /** A client that has found a node that answers. */
     public VarveClient client(Console console) {
         VarveClient client;
+        boolean isAddressRead = false;
         try {
             VarveClient.Builder builder = VarveClient.builder()
                     .bootstrap(bootstrap(console))
                     .clientId("varve-cli")
                     .requestTimeout(timeout(console));
-            authorities(console).map(ConnectionOptions::trust).ifPresent(builder::tls);
-            login.credentials(console)
-                    .or(() -> ofLocalCluster(console)
-                            .map(of -> Credentials.passwordFile(LocalSecurity.USER, of.password())))
-                    .ifPresent(builder::credentials);
+            isAddressRead = true;
+            secure(builder, console);
             client = builder.build();
         } catch (IllegalArgumentException e) {
-            throw CommandFailure.usage(String.valueOf(e.getMessage()), "it comes from -b or VARVE_BOOTSTRAP");
+            throw CommandFailure.usage(
+                    String.valueOf(e.getMessage()),
+                    isAddressRead ? "give --ca FILE with --user NAME" : "it comes from -b or VARVE_BOOTSTRAP");
         }
         try {
             findNode(client, console);
@@ -122,13 +171,34 @@ public final class ConnectionOptions {
         }
     }
 
-    private static Tls trust(Path file) {
+    /** Empty without any of the files. */
+    public static Optional<Tls> tls(Optional<Path> trusted, Optional<Path> certificate, Optional<Path> key) {
+        if (certificate.isPresent() != key.isPresent() || (certificate.isPresent() && trusted.isEmpty())) {
+            throw CommandFailure.usage(
+                    "a login by certificate needs all of --cert, --cert-key and --ca",
+                    "varve cert client NAME makes the three files");
+        }
         try {
-            return Tls.trust(file);
+            return trusted.map(ca -> (certificate.isEmpty()
+                            ? Tls.trust(ca)
+                            : Tls.fromPem(ca, certificate.get(), key.orElseThrow()))
+                    .reload());
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(
                     String.valueOf(e.getMessage()),
-                    "--ca or VARVE_CA names the cluster's ca.crt, which varve cert ca made, or whoever issues its certificates");
+                    certificate.isPresent()
+                            ? "varve cert client NAME makes the files for --cert, --cert-key and --ca"
+                            : "--ca or VARVE_CA names the cluster's ca.crt, which varve cert ca made, or whoever issues its certificates");
+        }
+    }
+
+    /** One call about users, rules, quotas or certificates, by a client of its own. */
+    public <T> T askSecurity(Console console, Function<SecurityMessages, CompletableFuture<T>> call) {
+        try (VarveClient client = client(console)) {
+            return ask(
+                    console,
+                    () -> call.apply(AdminMessages.of(client).securityMessages())
+                            .join());
         }
     }
 

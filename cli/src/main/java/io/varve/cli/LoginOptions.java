@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli;
 
+import io.varve.cli.profile.Profile;
 import io.varve.client.Credentials;
+import io.varve.client.Secret;
+import io.varve.proto.SecretFile;
 import io.varve.proto.UserPath;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,6 +12,9 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -28,6 +34,15 @@ public final class LoginOptions {
     private @Nullable Path passwordFile;
 
     @Option(
+            names = "--cert",
+            paramLabel = "FILE",
+            description = "Your certificate, in place of --user (default: VARVE_CERT).")
+    private @Nullable Path certificate;
+
+    @Option(names = "--cert-key", paramLabel = "FILE", description = "Its key (default: VARVE_CERT_KEY).")
+    private @Nullable Path key;
+
+    @Option(
             names = "--owner",
             paramLabel = "DIRECTORY",
             description =
@@ -36,6 +51,12 @@ public final class LoginOptions {
     private @Nullable Path owner;
 
     private @Nullable Map<String, String> ownerFile;
+    private final Predicate<String> given;
+
+    /** @param given whether the command has this option, which then says more than VARVE_OWNER */
+    LoginOptions(Predicate<String> given) {
+        this.given = given;
+    }
 
     /** Where the node of {@code --owner} listens, and whose certificates to believe there. */
     Optional<String> ownersAddress(Console console) {
@@ -49,20 +70,41 @@ public final class LoginOptions {
                 .map(Path::of);
     }
 
-    Optional<Credentials> credentials(Console console) {
+    /** Who somebody is comes whole from options and variables, or else whole from the profile. */
+    Profile over(Profile kept, Function<String, Optional<String>> variables, Console console) {
+        BiFunction<Optional<Path>, String, String> file = (option, variable) -> option.or(
+                        () -> variables.apply(variable).map(text -> UserPath.of(text, console.environment())))
+                .map(Path::toString)
+                .orElse("");
+        if (owner(console).isPresent()) {
+            return Profile.NONE;
+        }
+        String name = Optional.ofNullable(user)
+                .or(() -> certificate == null ? variables.apply("VARVE_USER") : Optional.empty())
+                .orElse("");
+        String shown = file.apply(Optional.ofNullable(certificate), "VARVE_CERT");
+        String itsKey = file.apply(Optional.ofNullable(key), "VARVE_CERT_KEY");
+        return (name + shown + itsKey).isEmpty() ? kept : new Profile("", "", name, "", shown, itsKey);
+    }
+
+    Optional<Credentials> credentials(Profile who, Console console) {
         Optional<Credentials> ofOwner = owner(console).map(file -> Credentials.owner(file.getOrDefault("token", "")));
         if (ofOwner.isPresent()) {
             return ofOwner;
         }
-        Optional<String> name = Optional.ofNullable(user).or(() -> console.variable("VARVE_USER"));
-        return name.map(who -> {
-            try {
-                return Credentials.password(
-                        who, password(console, passwordFile, "VARVE_PASSWORD", "Password of " + who));
-            } catch (IllegalArgumentException e) {
-                throw CommandFailure.usage(String.valueOf(e.getMessage()), "it comes from --user or VARVE_USER");
-            }
+        Optional<Path> file = Optional.ofNullable(passwordFile)
+                .or(() -> Profile.given(who.passwordFile()).map(Path::of))
+                .or(() -> fileOf("VARVE_PASSWORD", console));
+        return Profile.given(who.user()).map(name -> {
+            String now = password(console, file.orElse(null), "VARVE_PASSWORD", "Password of " + name);
+            // A pipe can be read only once.
+            return Credentials.scram(
+                    name, file.filter(Files::isRegularFile).map(Secret::file).orElse(Secret.of(now)));
         });
+    }
+
+    private static Optional<Path> fileOf(String variable, Console console) {
+        return console.variable(variable + "_FILE").map(text -> UserPath.of(text, console.environment()));
     }
 
     /**
@@ -72,8 +114,7 @@ public final class LoginOptions {
      * @param prompt where there is neither, and somebody can be asked
      */
     public static String password(Console console, @Nullable Path file, String variable, String prompt) {
-        Optional<Path> from = Optional.ofNullable(file)
-                .or(() -> console.variable(variable + "_FILE").map(text -> UserPath.of(text, console.environment())));
+        Optional<Path> from = Optional.ofNullable(file).or(() -> fileOf(variable, console));
         if (from.isPresent()) {
             return firstLine(from.get());
         }
@@ -92,25 +133,25 @@ public final class LoginOptions {
     }
 
     private static String firstLine(Path file) {
-        String password;
         try {
-            password = Files.readString(file).lines().findFirst().orElse("");
-        } catch (IOException e) {
-            throw CommandFailure.usage(
-                    "the password in " + file + " cannot be read: " + e, "its first line is to have it");
+            return SecretFile.firstLine(file);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()), "its first line is to have the password");
         }
-        if (password.isEmpty()) {
-            throw CommandFailure.usage("the first line of " + file + " is empty", "it is to have the password");
-        }
-        return password;
     }
 
     private Optional<Map<String, String>> owner(Console console) {
         if (ownerFile != null) {
             return Optional.of(ownerFile);
         }
+        boolean isSomebody = user != null || certificate != null || given.test("--profile");
+        if (owner != null && isSomebody) {
+            throw CommandFailure.usage("--owner does not go with --user, --cert or --profile", "give one of them");
+        }
         Optional<Path> directory = Optional.ofNullable(owner)
-                .or(() -> console.variable("VARVE_OWNER").map(text -> UserPath.of(text, console.environment())));
+                .or(() -> console.variable("VARVE_OWNER")
+                        .filter(text -> !isSomebody && !given.test("--bootstrap"))
+                        .map(text -> UserPath.of(text, console.environment())));
         if (directory.isEmpty()) {
             return Optional.empty();
         }

@@ -88,4 +88,14 @@ public final class Units {
             throw new TypeConversionException(String.valueOf(e.getMessage()));
         }
     }
+
+    /** Reads {@code 50MB} and {@code 50MB/s}; {@code none} is 0. Stateless. */
+    public static final class PerSecond implements ITypeConverter<Long> {
+        @Override
+        public Long convert(String value) {
+            return value.strip().equalsIgnoreCase("none")
+                    ? 0
+                    : new ByteSize().convert(value.strip().replaceFirst("(?i)/s$", ""));
+        }
+    }
 }

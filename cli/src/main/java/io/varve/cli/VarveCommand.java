@@ -2,6 +2,7 @@
 package io.varve.cli;
 
 import io.varve.cli.access.AclCommand;
+import io.varve.cli.access.QuotaCommand;
 import io.varve.cli.access.UserCommand;
 import io.varve.cli.bench.BenchCommand;
 import io.varve.cli.cert.CertCommand;
@@ -14,6 +15,7 @@ import io.varve.cli.demo.DemoCommand;
 import io.varve.cli.group.GroupCommand;
 import io.varve.cli.local.LocalCommand;
 import io.varve.cli.partition.PartitionCommand;
+import io.varve.cli.profile.ProfileCommand;
 import io.varve.cli.reassign.ReassignCommand;
 import io.varve.cli.records.ConsumeCommand;
 import io.varve.cli.records.ProduceCommand;
@@ -55,6 +57,8 @@ import picocli.CommandLine.ScopeType;
             CertCommand.class,
             UserCommand.class,
             AclCommand.class,
+            QuotaCommand.class,
+            ProfileCommand.class,
             ProduceCommand.class,
             ConsumeCommand.class,
             BenchCommand.class,
@@ -73,8 +77,8 @@ import picocli.CommandLine.ScopeType;
             "  echo world | varve produce hello",
             "  varve consume hello",
             "",
-            "The cluster is where -b or VARVE_BOOTSTRAP says, else the running nodes of varve local,",
-            "else localhost:7171."
+            "The cluster is where -b or VARVE_BOOTSTRAP says, else that of the profile in use, else the",
+            "running nodes of varve local, else localhost:7171."
         })
 public final class VarveCommand implements Runnable {
     private final Console console;

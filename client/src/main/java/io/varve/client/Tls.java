@@ -9,7 +9,10 @@ import java.nio.file.Path;
 public final class Tls {
     private final ClientTrust trust;
 
-    private Tls(ClientTrust trust) {
+    private final boolean reloads;
+
+    private Tls(ClientTrust trust, boolean reloads) {
+        this.reloads = reloads;
         this.trust = trust;
     }
 
@@ -20,7 +23,7 @@ public final class Tls {
      */
     public static Tls trust(Path authorities) {
         try {
-            return new Tls(ClientTrust.of(authorities));
+            return new Tls(ClientTrust.of(authorities), false);
         } catch (TlsFileException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
@@ -28,7 +31,29 @@ public final class Tls {
 
     /** Believes what this Java believes, for nodes whose certificates are of a public authority. */
     public static Tls system() {
-        return new Tls(ClientTrust.ofSystem());
+        return new Tls(ClientTrust.ofSystem(), false);
+    }
+
+    /**
+     * As {@link #trust(Path)}, and shows a certificate, whose subject is who this client is: {@code User:CN=billing}.
+     *
+     * @throws IllegalArgumentException if a file is unusable, or the key is not that of the certificate
+     */
+    public static Tls fromPem(Path authorities, Path certificate, Path key) {
+        try {
+            return new Tls(ClientTrust.of(authorities, certificate, key), false);
+        } catch (TlsFileException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
+    /** The same with a look at its files every ten seconds: new ones count for what begins afterwards, unusable ones do not. */
+    public Tls reload() {
+        return new Tls(trust, true);
+    }
+
+    boolean reloads() {
+        return reloads;
     }
 
     ClientTrust trust() {

@@ -124,7 +124,7 @@ public final class VarveClient implements AutoCloseable {
             Libraries.check();
             if (credentials != null && tls == null && !bootstrap.stream().allMatch(NodeAddress::isThisMachine)) {
                 throw new IllegalArgumentException(
-                        "a password is not sent in the clear: give tls(...), and a listener with TLS");
+                        "a login in the clear could be taken over: give tls(...), and a listener with TLS");
             }
             return new VarveClient(new ClientSettings(
                     bootstrap,
@@ -133,8 +133,8 @@ public final class VarveClient implements AutoCloseable {
                     requestTimeout,
                     new ClientSettings.Access(
                             tls == null ? null : tls.trust(),
-                            credentials == null ? null : credentials.authorization(),
-                            credentials != null && credentials.isOfOneNode())));
+                            tls != null && tls.reloads(),
+                            credentials == null ? null : credentials.login())));
         }
     }
 }

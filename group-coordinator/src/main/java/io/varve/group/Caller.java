@@ -2,9 +2,16 @@
 package io.varve.group;
 
 import java.net.InetAddress;
+import java.util.function.Predicate;
 
-/** Who asks, for `describe` and for the log. *Immutable.* */
-public record Caller(String clientId, InetAddress host) {
+/**
+ * Who asks. *Thread-safe.*
+ *
+ * @param principal as rules name them
+ * @param mayRead whether they may read a topic, as of now
+ */
+public record Caller(String clientId, InetAddress host, String principal, Predicate<String> mayRead) {
+
     /** The node itself. */
-    public static final Caller NODE = new Caller("varve", InetAddress.getLoopbackAddress());
+    public static final Caller NODE = new Caller("varve", InetAddress.getLoopbackAddress(), "", topic -> true);
 }

@@ -20,6 +20,7 @@ import io.varve.kafka.records.ListOffsets;
 import io.varve.kafka.records.NewProducer;
 import io.varve.kafka.records.Produce;
 import io.varve.kafka.security.Acls;
+import io.varve.kafka.security.ClientQuotas;
 import io.varve.kafka.security.ScramUsers;
 import io.varve.kafka.topics.AlterConfigs;
 import io.varve.kafka.topics.CreatePartitions;
@@ -30,19 +31,15 @@ import io.varve.kafka.topics.DescribeConfigs;
 import io.varve.kafka.topics.ListConfigResources;
 import io.varve.kafka.wire.ApiVersions;
 import io.varve.kafka.wire.Apis;
-import io.varve.kafka.wire.Ids;
 import io.varve.kafka.wire.KafkaConnection;
 import io.varve.kafka.wire.Traffic;
-import io.varve.metadata.image.TopicImage;
 import io.varve.transport.EventLoops;
 import io.varve.transport.FrameLimits;
 import io.varve.transport.FrameServer;
-import io.varve.transport.ServerCertificate;
+import io.varve.transport.ListenerSocket;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.jspecify.annotations.Nullable;
 
 /** A way in for programs that speak Kafka's protocol. *Thread-safe.* */
 public final class KafkaListener implements AutoCloseable {
@@ -61,15 +58,13 @@ public final class KafkaListener implements AutoCloseable {
      * Listens from now on.
      *
      * @param name the listener's, which decides about the addresses that clients are told
-     * @param certificate that it shows; null for no TLS
      * @param mustLogIn whether clients have to say who they are
      * @throws IOException if the address cannot be bound
      */
     public static KafkaListener start(
             String name,
-            InetSocketAddress address,
+            ListenerSocket socket,
             EventLoops loops,
-            @Nullable ServerCertificate certificate,
             boolean mustLogIn,
             int maxBatchBytes,
             KafkaNode node,
@@ -77,21 +72,13 @@ public final class KafkaListener implements AutoCloseable {
             throws IOException {
         Apis apis = apis(node, name);
         KafkaConnection.Door door = new KafkaConnection.Door(
-                node.entrance(),
-                id -> node.image()
-                        .get()
-                        .topic(Ids.ours(id))
-                        .map(TopicImage::name)
-                        .orElse(""),
-                certificate != null,
-                mustLogIn);
+                node.entrance(), name, node::topicName, socket.certificate() != null, mustLogIn);
         int frameBytesMax = (int)
                 Math.min(Integer.MAX_VALUE, Math.max(FRAME_BYTES_MIN, (long) maxBatchBytes * BATCHES_PER_REQUEST));
         return new KafkaListener(FrameServer.start(
                 loops,
-                address,
+                socket,
                 new FrameLimits(frameBytesMax, PARTIAL_BYTES_MAX, FRAME_TIMEOUT),
-                certificate,
                 connection -> new KafkaConnection(connection, apis, door, node.records(), traffic)));
     }
 
@@ -120,6 +107,7 @@ public final class KafkaListener implements AutoCloseable {
         new Reassignments(node).serve(apis);
         new Acls(node).serve(apis);
         new ScramUsers(node).serve(apis);
+        new ClientQuotas(node).serve(apis);
         apis.serve(ApiKeys.CREATE_TOPICS, 2, 7, new CreateTopics(node))
                 .serve(ApiKeys.DELETE_TOPICS, 1, 6, new DeleteTopics(node))
                 .serve(ApiKeys.CREATE_PARTITIONS, 0, 3, new CreatePartitions(node))

@@ -4,6 +4,7 @@ package io.varve.transport;
 import io.grpc.Status;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
 import org.jspecify.annotations.Nullable;
 
 /** Why a call failed, for people: gRPC's own text may hold a stack trace. <i>Stateless.</i> */
@@ -19,6 +20,10 @@ public final class CallFailure {
         }
         if (find(failure, UnknownHostException.class) != null) {
             return "unknown host";
+        }
+        Throwable distrust = find(failure, CertificateException.class); // BoringSSL says nothing of it in its own words
+        if (distrust != null) {
+            return String.valueOf(distrust.getMessage());
         }
         Status status = Status.fromThrowable(failure);
         String description = status.getDescription();

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalInt;
+import javax.security.auth.x500.X500Principal;
 
 /** Whom a certificate is for. *Immutable.* */
 public final class CertificateNames {
@@ -68,5 +69,27 @@ public final class CertificateNames {
         int dot = host.indexOf('.');
         return name.equalsIgnoreCase(host)
                 || (name.startsWith("*.") && dot > 0 && host.substring(dot).equalsIgnoreCase(name.substring(1)));
+    }
+
+    /** The common name alone, if there is one. */
+    static String common(X500Principal who) {
+        for (String part : who.getName().split(",", -1)) {
+            if (part.startsWith("CN=")) {
+                return part.substring(3);
+            }
+        }
+        return who.getName();
+    }
+
+    static List<String> subjects(X509Certificate[] certificates) {
+        return Arrays.stream(certificates)
+                .map(one -> common(one.getSubjectX500Principal()))
+                .sorted()
+                .toList();
+    }
+
+    /** The authority at the top of a chain, for people. */
+    public static String issuer(List<X509Certificate> chain) {
+        return common(chain.get(chain.size() - 1).getIssuerX500Principal());
     }
 }

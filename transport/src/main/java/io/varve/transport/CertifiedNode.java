@@ -9,9 +9,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import java.security.cert.X509Certificate;
 import java.util.OptionalInt;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /** Knows by its certificate which node calls, where nodes speak TLS. *Thread-safe.* */
@@ -28,12 +26,7 @@ public final class CertifiedNode implements ServerInterceptor {
     }
 
     private static OptionalInt node(SSLSession session) {
-        try {
-            return CertificateNames.of((X509Certificate) session.getPeerCertificates()[0])
-                    .node();
-        } catch (SSLPeerUnverifiedException e) {
-            throw Status.UNAUTHENTICATED.withDescription(e.getMessage()).asRuntimeException();
-        }
+        return CertificateNames.of(ClientCertificates.shown(session).get(0)).node();
     }
 
     /** Ends the present call if its certificate is that of another node than it says to be. Without TLS everybody is believed. */

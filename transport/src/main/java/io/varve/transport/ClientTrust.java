@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
-import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
-import javax.net.ssl.SSLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -20,35 +20,70 @@ import org.jspecify.annotations.Nullable;
 public final class ClientTrust {
     private final SslContext context;
 
-    private ClientTrust(SslContext context) {
-        this.context = context;
+    private final List<PemFile> files; // the authorities, then perhaps a certificate and its key
+
+    private ClientTrust(SslContextBuilder builder, List<PemFile> files) {
+        this.context = TlsEngine.forGrpc(builder);
+        this.files = List.copyOf(files);
     }
 
     /** Those that an authority in this file signed, and those in it. */
     public static ClientTrust of(Path file) throws TlsFileException {
-        return of(trusting(PemFile.read(file)), null);
+        return of(List.of(PemFile.read(file)));
+    }
+
+    /** The same of a client that shows a certificate. */
+    public static ClientTrust of(Path authorities, Path certificate, Path key) throws TlsFileException {
+        return of(List.of(PemFile.read(authorities), PemFile.read(certificate), PemFile.read(key)));
+    }
+
+    private static ClientTrust of(List<PemFile> files) throws TlsFileException {
+        SslContextBuilder builder = SslContextBuilder.forClient().trustManager(trusting(files.get(0)));
+        if (files.size() > 1) {
+            TlsIdentity own = TlsIdentity.of(files.get(1), files.get(2));
+            builder.keyManager(own.key(), own.chain());
+        }
+        return new ClientTrust(builder, files);
+    }
+
+    static ClientTrust of(X509ExtendedTrustManager trusting, X509ExtendedKeyManager keys) {
+        return new ClientTrust(
+                SslContextBuilder.forClient().trustManager(trusting).keyManager(keys), List.of());
     }
 
     /** Those that this Java trusts, as a browser would. */
     public static ClientTrust ofSystem() {
-        return of(trusting(null, "Java's own list"), null);
+        return new ClientTrust(
+                SslContextBuilder.forClient().trustManager(trusting(null, "Java's own list")), List.of());
     }
 
-    /** @param keys what is shown to whoever asks for it; null for nothing */
-    static ClientTrust of(X509ExtendedTrustManager trusting, @Nullable X509ExtendedKeyManager keys) {
-        SslContextBuilder builder = SslContextBuilder.forClient().trustManager(trusting);
-        if (keys != null) {
-            builder.keyManager(keys);
-        }
+    /** The same for a node on this machine, whose certificate has the names by which others reach it. */
+    public ClientTrust forAnyName() {
         try {
-            return new ClientTrust(
-                    GrpcSslContexts.configure(builder, SslProvider.JDK).build());
-        } catch (SSLException e) {
-            throw new IllegalStateException("this Java cannot do TLS", e);
+            return files.isEmpty()
+                    ? this
+                    : new ClientTrust(
+                            SslContextBuilder.forClient()
+                                    .trustManager(trusting(files.get(0)).forAnyName()),
+                            List.of());
+        } catch (TlsFileException e) {
+            throw new IllegalStateException("the same bytes were good before", e);
         }
     }
 
-    static X509ExtendedTrustManager trusting(PemFile file) throws TlsFileException {
+    /** What its files say now; empty if they are as they were. */
+    public Optional<ClientTrust> renewed() throws TlsFileException {
+        List<PemFile> now = new ArrayList<>();
+        boolean isSame = true;
+        for (PemFile before : files) {
+            PemFile file = PemFile.read(before.path());
+            isSame &= file.hasBytesOf(before);
+            now.add(file);
+        }
+        return isSame ? Optional.empty() : Optional.of(of(now));
+    }
+
+    static ServerTrustCheck trusting(PemFile file) throws TlsFileException {
         try {
             KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
             authorities.load(null, null);
@@ -64,7 +99,7 @@ public final class ClientTrust {
         }
     }
 
-    private static X509ExtendedTrustManager trusting(@Nullable KeyStore authorities, String named) {
+    private static ServerTrustCheck trusting(@Nullable KeyStore authorities, String named) {
         try {
             TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             factory.init(authorities);

@@ -16,6 +16,7 @@ final class ConnectionLog {
     /** Kept, because `java.util.logging` forgets the filters of loggers that nobody holds. */
     private static final List<Logger> GRPC = List.of(
             Logger.getLogger("io.grpc.netty.NettyServerTransport.connections"),
+            Logger.getLogger("io.grpc.netty.NettyServerStream"),
             Logger.getLogger("io.grpc.netty.NettyServerHandler"));
 
     private ConnectionLog() {}

@@ -3,7 +3,6 @@ package io.varve.transport;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
-import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
@@ -20,7 +19,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 
 /**
  * The threads that do network I/O, on native epoll where there is one. One thread owns each connection. Shared by any
@@ -70,15 +69,17 @@ public final class EventLoops implements AutoCloseable {
         return nativeTransport ? EpollSocketChannel.class : NioSocketChannel.class;
     }
 
-    /** Server sockets with something in front of each connection that sees its first bytes. */
-    ChannelFactory<ServerChannel> serverSockets(Supplier<ChannelHandler> guards) {
+    /** Server sockets that see each connection before anybody reads from it. */
+    ChannelFactory<ServerChannel> serverSockets(ConnectionLimit limit, Consumer<Channel> admitted) {
         return () -> {
             ServerChannel socket = plainServerSockets().newChannel();
             socket.pipeline().addLast(new ChannelInboundHandlerAdapter() {
                 @Override
                 public void channelRead(ChannelHandlerContext ctx, Object accepted) {
-                    ((Channel) accepted).pipeline().addLast(guards.get());
-                    ctx.fireChannelRead(accepted);
+                    if (limit.admit((Channel) accepted)) {
+                        admitted.accept((Channel) accepted);
+                        ctx.fireChannelRead(accepted);
+                    }
                 }
             });
             return socket;

@@ -4,8 +4,11 @@ package io.varve.transport;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -25,6 +28,12 @@ public final class FrameConnection {
 
     public InetAddress remoteAddress() {
         return remote.getAddress();
+    }
+
+    /** What the client has shown, see {@link ClientCertificates#shown}; known from its first frame on. */
+    public List<X509Certificate> certificates() {
+        SslHandler tls = channel.pipeline().get(SslHandler.class);
+        return ClientCertificates.shown(tls == null ? null : tls.engine().getSession());
     }
 
     public ByteBufAllocator allocator() {

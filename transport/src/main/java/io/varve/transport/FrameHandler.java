@@ -8,6 +8,11 @@ public interface FrameHandler {
     /** The next frame, without its length; the receiver owns it. */
     void onFrame(ByteBuf frame);
 
+    /** Why a frame of this length, which is within the limits, is not read; empty if it is. */
+    default String refusal(int length) {
+        return "";
+    }
+
     /** What was written has left, so that there is room for more. */
     void onWritable();
 

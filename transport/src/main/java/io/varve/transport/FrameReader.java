@@ -80,6 +80,11 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
         if (lengthBytes == LENGTH_BYTES && (length < 1 || length > limits.frameBytesMax())) {
             refuse("a frame of " + length + " bytes, the limit is " + limits.frameBytesMax()
                     + (frames == 0 ? ": perhaps it speaks another protocol" + asText(length) : ""));
+        } else if (lengthBytes == LENGTH_BYTES && handler != null) {
+            String why = handler.refusal(length);
+            if (!why.isEmpty()) {
+                refuse(why);
+            }
         }
     }
 

@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Listens for connections that bring frames: four bytes of length, the highest first, and as many bytes. On the same event loops as gRPC.
@@ -38,23 +37,19 @@ public final class FrameServer implements AutoCloseable {
     /**
      * Listens from now on.
      *
-     * @param certificate that it shows; null for no TLS
      * @param handlers makes one for each connection, on its event loop
      * @throws IOException if the address cannot be bound
      */
     public static FrameServer start(
-            EventLoops loops,
-            InetSocketAddress address,
-            FrameLimits limits,
-            @Nullable ServerCertificate certificate,
-            Function<FrameConnection, FrameHandler> handlers)
+            EventLoops loops, ListenerSocket at, FrameLimits limits, Function<FrameConnection, FrameHandler> handlers)
             throws IOException {
         AtomicLong partialBytes = new AtomicLong();
+        ServerCertificate certificate = at.certificate();
         SslContext tls = certificate == null ? null : certificate.forFrames();
         ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
         var bound = new ServerBootstrap()
                 .group(loops.boss(), loops.workers())
-                .channelFactory(loops.plainServerSockets())
+                .channelFactory(loops.serverSockets(at.limit(), accepted -> {}))
                 .option(ChannelOption.SO_BACKLOG, BACKLOG)
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
@@ -71,7 +66,7 @@ public final class FrameServer implements AutoCloseable {
                         channel.pipeline().addLast(new FrameReader(limits, partialBytes, handlers));
                     }
                 })
-                .bind(address)
+                .bind(at.address())
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
             throw bound.cause() instanceof IOException cause

@@ -12,6 +12,12 @@ import org.jspecify.annotations.Nullable;
 final class NodeTrust extends X509ExtendedTrustManager {
     private volatile @Nullable X509ExtendedTrustManager authorities; // as of the last reading of their file
 
+    private final Revocations revocations;
+
+    NodeTrust(Revocations revocations) {
+        this.revocations = revocations;
+    }
+
     void believe(X509ExtendedTrustManager now) {
         authorities = now;
     }
@@ -24,7 +30,10 @@ final class NodeTrust extends X509ExtendedTrustManager {
         return now;
     }
 
-    private static void requireNode(X509Certificate[] chain) throws CertificateException {
+    private void requireNode(X509Certificate[] chain) throws CertificateException {
+        if (revocations.has(chain[0])) {
+            throw new CertificateException("its certificate " + Revocations.serial(chain[0]) + " is revoked");
+        }
         if (CertificateNames.of(chain[0]).node().isEmpty()) {
             throw new CertificateException("its certificate is not one of a node: it has no name varve:node:ID");
         }

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.ReferenceCountUtil;
+import java.net.SocketAddress;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
@@ -36,12 +37,16 @@ abstract class OpeningGuard extends ChannelInboundHandlerAdapter {
     final void refuse(ChannelHandlerContext ctx, ByteBuf bytes, String why) {
         refused = true;
         bytes.release();
+        tell(ctx.channel().remoteAddress(), why);
+    }
+
+    static void tell(SocketAddress from, String why) {
         long now = System.nanoTime();
         long said = SAID_NANOS.get();
         if (now - said >= PAUSE_NANOS && SAID_NANOS.compareAndSet(said, now)) {
-            LOG.info("closed a connection from {}: {}", ctx.channel().remoteAddress(), why);
+            LOG.info("closed a connection from {}: {}", from, why);
         } else {
-            LOG.debug("closed a connection from {}: {}", ctx.channel().remoteAddress(), why);
+            LOG.debug("closed a connection from {}: {}", from, why);
         }
     }
 }

@@ -4,7 +4,6 @@ package io.varve.transport;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
-import java.util.Locale;
 import javax.crypto.Mac;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
@@ -18,39 +17,58 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public record PasswordKeys(byte[] stored, byte[] server) {
 
+    /** How often Varve's own tools hash a password: the most that Kafka's take. */
+    public static final int ITERATIONS = 16_384;
+
+    public static final int SALT_BYTES = 32;
+
     /** @param hash {@code SHA-256} or {@code SHA-512} */
     public static PasswordKeys of(String hash, char[] password, byte[] salt, int iterations) {
-        try {
-            String mac = "Hmac" + hash.replace("-", "").toUpperCase(Locale.ROOT);
-            int bits = MessageDigest.getInstance(hash).getDigestLength() * Byte.SIZE;
-            PBEKeySpec spec = new PBEKeySpec(password, salt, iterations, bits);
-            byte[] salted = SecretKeyFactory.getInstance("PBKDF2With" + mac)
-                    .generateSecret(spec)
-                    .getEncoded();
-            spec.clearPassword();
-            return ofSalted(hash, mac, salted);
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java does not know " + hash, e);
-        }
+        return ofSalted(hash, salted(hash, password, salt, iterations));
     }
 
     /** The same of a password that somebody else has salted and hashed. */
     public static PasswordKeys ofSalted(String hash, byte[] salted) {
         try {
-            return ofSalted(hash, "Hmac" + hash.replace("-", ""), salted);
+            return new PasswordKeys(
+                    MessageDigest.getInstance(hash).digest(clientKey(hash, salted)), mac(hash, salted, "Server Key"));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java does not know " + hash, e);
+            throw unknown(hash, e);
         }
     }
 
-    private static PasswordKeys ofSalted(String hash, String mac, byte[] salted) throws GeneralSecurityException {
-        byte[] client = mac(mac, salted, "Client Key");
-        return new PasswordKeys(MessageDigest.getInstance(hash).digest(client), mac(mac, salted, "Server Key"));
+    /** Takes milliseconds, by design. */
+    public static byte[] salted(String hash, char[] password, byte[] salt, int iterations) {
+        try {
+            int bits = MessageDigest.getInstance(hash).getDigestLength() * Byte.SIZE;
+            return SecretKeyFactory.getInstance("PBKDF2With" + macName(hash))
+                    .generateSecret(new PBEKeySpec(password, salt, iterations, bits))
+                    .getEncoded();
+        } catch (GeneralSecurityException e) {
+            throw unknown(hash, e);
+        }
     }
 
-    private static byte[] mac(String algorithm, byte[] key, String text) throws GeneralSecurityException {
-        Mac mac = Mac.getInstance(algorithm);
-        mac.init(new SecretKeySpec(key, algorithm));
-        return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
+    /** What only those have who know the password. */
+    public static byte[] clientKey(String hash, byte[] salted) {
+        return mac(hash, salted, "Client Key");
+    }
+
+    public static byte[] mac(String hash, byte[] key, String text) {
+        try {
+            Mac mac = Mac.getInstance(macName(hash));
+            mac.init(new SecretKeySpec(key, mac.getAlgorithm()));
+            return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
+        } catch (GeneralSecurityException e) {
+            throw unknown(hash, e);
+        }
+    }
+
+    private static String macName(String hash) {
+        return "Hmac" + hash.replace("-", "");
+    }
+
+    private static IllegalStateException unknown(String hash, GeneralSecurityException cause) {
+        return new IllegalStateException("this Java does not know " + hash, cause);
     }
 }

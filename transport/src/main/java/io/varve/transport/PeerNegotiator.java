@@ -6,8 +6,10 @@ import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.ProtocolNegotiationEvent;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -21,11 +23,17 @@ final class PeerNegotiator implements ProtocolNegotiator {
 
     private final PeerTls tls;
     private final ProtocolNegotiator plain = InternalProtocolNegotiators.serverPlaintext();
-    private final ProtocolNegotiator encrypted;
+    private @Nullable ProtocolNegotiator encrypted; // guarded by this; a cluster without TLS is spared its library
 
     PeerNegotiator(PeerTls tls) {
         this.tls = tls;
-        this.encrypted = InternalProtocolNegotiators.serverTls(tls.forListener());
+    }
+
+    private synchronized ProtocolNegotiator encrypted() {
+        if (encrypted == null) {
+            encrypted = InternalProtocolNegotiators.serverTls(tls.forListener());
+        }
+        return encrypted;
     }
 
     @Override
@@ -39,9 +47,21 @@ final class PeerNegotiator implements ProtocolNegotiator {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
         plain.close();
-        encrypted.close();
+        if (encrypted != null) {
+            encrypted.close();
+        }
+    }
+
+    private void admitAfterHandshake(Channel channel) {
+        SslHandler ssl = channel.pipeline().get(SslHandler.class);
+        var unused = ssl.handshakeFuture().addListener(handshake -> {
+            if (handshake.isSuccess()) {
+                Runnable gone = tls.revocations().admit(ssl.engine().getSession(), channel::close);
+                var unusedToo = channel.closeFuture().addListener(closed -> gone.run());
+            }
+        });
     }
 
     /** *Confined to the connection's event loop.* */
@@ -77,11 +97,14 @@ final class PeerNegotiator implements ProtocolNegotiator {
                         : ctx.writeAndFlush(TlsGuard.refusal()).addListener(sent -> ctx.close());
                 return;
             }
-            ctx.pipeline().addAfter(ctx.name(), null, (withTls ? encrypted : plain).newHandler(http2));
+            ctx.pipeline().addAfter(ctx.name(), null, (withTls ? encrypted() : plain).newHandler(http2));
             if (!withTls) {
                 ctx.pipeline().addAfter(ctx.name(), null, new PrefaceGuard());
             }
             ctx.fireUserEventTriggered(Objects.requireNonNull(begin));
+            if (withTls) {
+                admitAfterHandshake(ctx.channel());
+            }
             ctx.fireChannelRead(bytes);
             ctx.pipeline().remove(this);
         }

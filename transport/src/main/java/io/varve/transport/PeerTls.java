@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
-import io.grpc.netty.GrpcSslContexts;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import javax.net.ssl.SSLException;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -39,9 +36,10 @@ public final class PeerTls {
     private final int node;
     private final Set<String> hosts;
     private final AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
-    private final NodeTrust trust = new NodeTrust();
+    private final Revocations revocations = new Revocations();
+    private final NodeTrust trust = new NodeTrust(revocations);
     private List<PemFile> files = List.of(); // guarded by this; that were read last
-    private volatile Optional<X509Certificate> shown = Optional.empty();
+    private volatile List<X509Certificate> shown = List.of();
     private volatile String problem = "";
 
     private PeerTls(Mode mode, Path directory, int node, Set<String> hosts) {
@@ -99,7 +97,7 @@ public final class PeerTls {
         keys.updateIdentityCredentials(chain, own.key());
         trust.believe(trusted);
         files = List.of(certificate, key, authorities);
-        shown = Optional.of(own.certificate());
+        shown = own.chain();
         return true;
     }
 
@@ -136,8 +134,8 @@ public final class PeerTls {
         }
     }
 
-    /** That other nodes are shown, if there is one. */
-    public Optional<X509Certificate> certificate() {
+    /** What other nodes are shown; empty if there is nothing. */
+    public List<X509Certificate> chain() {
         return shown;
     }
 
@@ -168,13 +166,14 @@ public final class PeerTls {
         return dials() ? Optional.of(ClientTrust.of(trust, keys)) : Optional.empty();
     }
 
+    public Revocations revocations() {
+        return revocations;
+    }
+
     SslContext forListener() {
-        SslContextBuilder builder =
-                SslContextBuilder.forServer(keys).trustManager(trust).clientAuth(ClientAuth.REQUIRE);
-        try {
-            return GrpcSslContexts.configure(builder, SslProvider.JDK).build();
-        } catch (SSLException e) {
-            throw new IllegalStateException("this Java cannot do TLS", e);
-        }
+        return TlsEngine.forGrpc(SslContextBuilder.forServer(keys)
+                .trustManager(trust)
+                .clientAuth(ClientAuth.REQUIRE)
+                .sessionTimeout(1)); // a resumed session would bring back a certificate that was replaced
     }
 }

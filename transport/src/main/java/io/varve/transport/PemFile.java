@@ -114,7 +114,7 @@ final class PemFile {
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new TlsFileException(
                     file + " has a key that cannot be used: " + e.getMessage(),
-                    "keys are RSA, EC or Ed25519; openssl pkey -in " + file + " -noout -text shows what it is",
+                    "keys are RSA or EC; openssl pkey -in " + file + " -noout -text shows what it is",
                     e);
         }
         throw new TlsFileException(file + " has no private key", "it has a line -----BEGIN PRIVATE KEY-----");

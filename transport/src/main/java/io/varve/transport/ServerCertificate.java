@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
-import io.grpc.netty.GrpcSslContexts;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
-import javax.net.ssl.SSLException;
+import java.util.List;
+import java.util.Set;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,18 +23,21 @@ public final class ServerCertificate {
     public static final String KEY_FILE = "tls.key";
 
     private final Path directory;
+    private final Set<String> hosts;
     private final AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
     private volatile Files files; // written by whoever reads them again, guarded by this
 
-    private record Files(PemFile certificate, PemFile key, X509Certificate leaf) {}
+    private record Files(PemFile certificate, PemFile key, List<X509Certificate> chain) {}
 
-    private ServerCertificate(Path directory) throws TlsFileException {
+    private ServerCertificate(Path directory, Set<String> hosts) throws TlsFileException {
+        this.hosts = Set.copyOf(hosts);
         this.directory = directory;
         this.files = load(null);
     }
 
-    public static ServerCertificate read(Path directory) throws TlsFileException {
-        return new ServerCertificate(directory);
+    /** @param hosts that clients are told: all must be in the certificate */
+    public static ServerCertificate read(Path directory, Set<String> hosts) throws TlsFileException {
+        return new ServerCertificate(directory, hosts);
     }
 
     /**
@@ -48,7 +54,12 @@ public final class ServerCertificate {
 
     /** That connections get from now on. */
     public X509Certificate certificate() {
-        return files.leaf;
+        return chain().get(0);
+    }
+
+    /** The same, and those above it. */
+    public List<X509Certificate> chain() {
+        return files.chain;
     }
 
     private Files load(@Nullable Files before) throws TlsFileException {
@@ -58,24 +69,39 @@ public final class ServerCertificate {
             return before;
         }
         TlsIdentity identity = TlsIdentity.of(certificate, key);
+        CertificateNames names = CertificateNames.of(identity.certificate());
+        for (String host : hosts) {
+            if (!names.covers(host)) {
+                throw new TlsFileException(
+                        "the certificate in " + certificate.path() + " is for " + names.hosts()
+                                + ", but clients reach this node as " + host,
+                        "issue it with that among its --names");
+            }
+        }
+        if (before != null) { // at the start there is no better one to keep
+            identity.requireValidNow(certificate.path());
+        }
         keys.updateIdentityCredentials(identity.chain().toArray(X509Certificate[]::new), identity.key());
-        return new Files(certificate, key, identity.certificate());
+        return new Files(certificate, key, identity.chain());
     }
 
     /** For a listener that speaks gRPC. */
     SslContext forGrpc() {
-        return context(GrpcSslContexts.configure(SslContextBuilder.forServer(keys), SslProvider.JDK));
+        return TlsEngine.forGrpc(ClientCertificates.askedFor(SslContextBuilder.forServer(keys)));
     }
 
     /** For any other listener. */
     SslContext forFrames() {
-        return context(SslContextBuilder.forServer(keys).sslProvider(SslProvider.JDK));
+        return TlsEngine.build(ClientCertificates.askedFor(SslContextBuilder.forServer(keys)));
     }
 
-    private static SslContext context(SslContextBuilder builder) {
+    /** For Java's own servers. */
+    public SSLContext forJava() {
         try {
-            return builder.build();
-        } catch (SSLException e) {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(new KeyManager[] {keys}, new TrustManager[0], null);
+            return context;
+        } catch (GeneralSecurityException e) {
             throw new IllegalStateException("this Java cannot do TLS", e);
         }
     }

@@ -43,15 +43,20 @@ public final class ServerFactory {
 
     /** A server that is not started yet. {@code start()} throws when the address is taken. */
     public Server create(SocketAddress address, List<ServerServiceDefinition> services) {
-        return create(address, services, null);
+        return create(ListenerSocket.plain(address), services);
     }
 
-    /** @param certificate that it shows; null for no TLS */
-    public Server create(
-            SocketAddress address, List<ServerServiceDefinition> services, @Nullable ServerCertificate certificate) {
-        NettyServerBuilder builder = builder(address);
+    /** The same with TLS or a limit. */
+    public Server create(ListenerSocket socket, List<ServerServiceDefinition> services) {
+        ServerCertificate certificate = socket.certificate();
+        NettyServerBuilder builder = builder(socket.address())
+                .addStreamTracerFactory(new StrangersCalls())
+                .channelFactory(loops.serverSockets(
+                        socket.limit(),
+                        accepted -> accepted.pipeline()
+                                .addLast(certificate == null ? new PrefaceGuard() : new TlsGuard())));
         if (certificate != null) {
-            builder.channelFactory(loops.serverSockets(TlsGuard::new)).sslContext(certificate.forGrpc());
+            builder.sslContext(certificate.forGrpc());
         }
         services.forEach(service -> builder.addService(CallGuard.around(service)));
         return builder.build();
@@ -71,7 +76,6 @@ public final class ServerFactory {
         return NettyServerBuilder.forAddress(address)
                 .bossEventLoopGroup(loops.boss())
                 .workerEventLoopGroup(loops.workers())
-                .channelFactory(loops.serverSockets(PrefaceGuard::new))
                 .directExecutor()
                 .callExecutor(callExecutors())
                 .maxInboundMessageSize(settings.maxInboundMessageBytes())

@@ -7,6 +7,7 @@ import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.List;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
@@ -15,18 +16,29 @@ import org.jspecify.annotations.Nullable;
 final class ServerTrustCheck extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager java;
     private final String authorities;
+    private final boolean anyName;
 
     /** @param authorities where those are from that are trusted, for people */
     ServerTrustCheck(X509ExtendedTrustManager java, String authorities) {
+        this(java, authorities, false);
+    }
+
+    private ServerTrustCheck(X509ExtendedTrustManager java, String authorities, boolean anyName) {
+        this.anyName = anyName;
         this.java = java;
         this.authorities = authorities;
+    }
+
+    ServerTrustCheck forAnyName() {
+        return new ServerTrustCheck(java, authorities, true);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, @Nullable SSLEngine engine)
             throws CertificateException {
         try {
-            java.checkServerTrusted(chain, type, engine);
+            java.checkServerTrusted(chain, type, anyName ? null : engine); // the engine knows whom it has dialled
+
         } catch (CertificateException e) {
             throw new UntrustedCertificateException(sentence(chain, e), e);
         }
@@ -47,18 +59,24 @@ final class ServerTrustCheck extends X509ExtendedTrustManager {
         X509Certificate shown = chain[0];
         Instant now = Instant.now();
         if (now.isAfter(shown.getNotAfter().toInstant())) {
-            return "its certificate expired on " + shown.getNotAfter().toInstant();
+            return "its certificate expired on " + shown.getNotAfter().toInstant() + "; see varve cert status";
         }
         if (now.isBefore(shown.getNotBefore().toInstant())) {
             return "its certificate is valid from " + shown.getNotBefore().toInstant() + " only, and here it is " + now;
         }
         if (isOfStranger(failure)) {
             return "its certificate is of \""
-                    + name(shown.getIssuerX500Principal().getName()) + "\", which is not among those trusted ("
-                    + authorities + "): another cluster, or an old file";
+                    + CertificateNames.common(shown.getIssuerX500Principal()) + "\", which is not among those trusted ("
+                    + authorities + few() + "): another cluster, or an old file";
         }
         return "its certificate is for " + CertificateNames.of(shown).hosts()
                 + ": connect by one of these, or issue it for this name, too";
+    }
+
+    /** Java's own list has a hundred. */
+    private String few() {
+        List<String> names = CertificateNames.subjects(java.getAcceptedIssuers());
+        return names.size() > 3 ? "" : " has \"" + String.join("\", \"", names) + "\"";
     }
 
     private static boolean isOfStranger(Throwable failure) {
@@ -68,16 +86,6 @@ final class ServerTrustCheck extends X509ExtendedTrustManager {
             }
         }
         return false;
-    }
-
-    /** The common name alone, if there is one. */
-    private static String name(String distinguished) {
-        for (String part : distinguished.split(",", -1)) {
-            if (part.startsWith("CN=")) {
-                return part.substring(3);
-            }
-        }
-        return distinguished;
     }
 
     @Override

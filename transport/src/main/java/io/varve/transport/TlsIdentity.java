@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.Signature;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +19,12 @@ record TlsIdentity(PrivateKey key, List<X509Certificate> chain) {
 
     static TlsIdentity of(PemFile certificate, PemFile key) throws TlsFileException {
         PrivateKey privateKey = key.privateKey();
+        if (!TlsEngine.signsWith(privateKey)) {
+            throw new TlsFileException(
+                    "the key in " + key.path() + " is " + privateKey.getAlgorithm()
+                            + ", and BoringSSL takes RSA and EC only",
+                    "issue another, or take Java's slower TLS on both sides: VARVE_JAVA_OPTS=-Dio.netty.handler.ssl.noOpenSsl=true");
+        }
         List<X509Certificate> chain = new ArrayList<>(certificate.certificates());
         // Some tools write the authority first.
         X509Certificate own = chain.stream()
@@ -33,6 +41,19 @@ record TlsIdentity(PrivateKey key, List<X509Certificate> chain) {
 
     X509Certificate certificate() {
         return chain.get(0);
+    }
+
+    void requireValidNow(Path file) throws TlsFileException {
+        try {
+            certificate().checkValidity();
+        } catch (CertificateException e) {
+            throw new TlsFileException(
+                    "the certificate in " + file + " is valid from "
+                            + certificate().getNotBefore().toInstant() + " to "
+                            + certificate().getNotAfter().toInstant() + ", and not now",
+                    "issue a new one",
+                    e);
+        }
     }
 
     private static boolean belongTogether(PrivateKey key, X509Certificate certificate) {

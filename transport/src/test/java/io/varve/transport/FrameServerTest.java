@@ -50,9 +50,8 @@ class FrameServerTest {
     private FrameServer serve(Duration frameTimeout) throws IOException {
         return FrameServer.start(
                 loops,
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                 new FrameLimits(FRAME_MAX, PARTIAL_MAX, frameTimeout),
-                null,
                 Echo::new);
     }
 

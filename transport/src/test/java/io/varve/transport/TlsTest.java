@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -65,7 +66,7 @@ class TlsTest {
     }
 
     private ServerCertificate listen() throws IOException {
-        ServerCertificate certificate = ServerCertificate.read(directory);
+        ServerCertificate certificate = ServerCertificate.read(directory, Set.of());
         server = listen(certificate);
         return certificate;
     }
@@ -77,9 +78,11 @@ class TlsTest {
         });
         return new ServerFactory(loops, ServerSettings.forBatchesUpTo(Loopback.LIMIT), Runnable::run)
                 .create(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        List.of(Loopback.service(TopicServiceGrpc.getListTopicsMethod(), listTopics)),
-                        certificate)
+                        new ListenerSocket(
+                                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                                certificate,
+                                ConnectionLimit.none()),
+                        List.of(Loopback.service(TopicServiceGrpc.getListTopicsMethod(), listTopics)))
                 .start();
     }
 

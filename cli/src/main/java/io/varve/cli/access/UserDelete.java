@@ -5,8 +5,6 @@ import io.varve.cli.Confirmation;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -41,14 +39,7 @@ final class UserDelete implements Callable<Integer> {
             console.println("nothing was done");
             return ExitStatus.OK.code();
         }
-        try (VarveClient client = connection.client(console)) {
-            connection.ask(
-                    console,
-                    () -> AdminMessages.of(client)
-                            .securityMessages()
-                            .deleteUser(name, keepRules)
-                            .join());
-        }
+        connection.askSecurity(console, calls -> calls.deleteUser(name, keepRules));
         console.println("deleted " + name);
         return ExitStatus.OK.code();
     }

@@ -6,6 +6,7 @@ import io.varve.cli.ExitStatus;
 import java.io.IOException;
 import java.io.StringReader;
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -13,26 +14,21 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Date;
 import java.util.HexFormat;
-import java.util.List;
-import java.util.Objects;
-import java.util.regex.Pattern;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.bouncycastle.asn1.x509.BasicConstraints;
-import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
-import org.bouncycastle.asn1.x509.GeneralName;
-import org.bouncycastle.asn1.x509.GeneralNames;
-import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.Extensions;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
@@ -40,29 +36,28 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.openssl.PEMKeyPair;
 import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
+import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
-import org.bouncycastle.util.IPAddress;
+import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequestBuilder;
 
-/** Signs the certificates of one cluster's nodes. <i>Immutable.</i> */
+/** Signs the certificates of one cluster's nodes and clients. <i>Immutable.</i> */
 public final class Authority {
     static final String DIRECTORY = "certs";
     public static final String CERTIFICATE = "ca.crt";
     static final String KEY = "ca.key";
 
-    private static final Pattern HOST = Pattern.compile("[A-Za-z0-9*_][A-Za-z0-9._-]*");
     private static final Duration OWN_LIFE = Duration.ofDays(3650);
-    private static final Duration NODE_LIFE = Duration.ofDays(365);
+    private static final Duration ISSUED_LIFE = Duration.ofDays(365);
 
     /** Clocks differ. */
     private static final Duration LEEWAY = Duration.ofHours(1);
 
-    private final Path directory;
     private final X509CertificateHolder certificate;
     private final PrivateKey key;
 
-    private Authority(Path directory, X509CertificateHolder certificate, PrivateKey key) {
-        this.directory = directory;
+    private Authority(X509CertificateHolder certificate, PrivateKey key) {
+
         this.certificate = certificate;
         this.key = key;
     }
@@ -74,11 +69,11 @@ public final class Authority {
             new SecureRandom().nextBytes(mark);
             // Two clusters' authorities can be told apart in a message.
             X500Name name = name("Varve CA " + HexFormat.of().formatHex(mark));
-            X509v3CertificateBuilder builder = builder(name, OWN_LIFE, name, pair);
+            X509v3CertificateBuilder builder = builder(name, OWN_LIFE, name, pair.getPublic());
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(0));
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
             PemOutput.secret(directory.resolve(KEY), pair.getPrivate());
-            PemOutput.open(directory.resolve(CERTIFICATE), signed(builder, pair.getPrivate()));
+            PemOutput.open(directory.resolve(CERTIFICATE), builder.build(signer(pair.getPrivate())));
         } catch (IOException e) {
             throw PemOutput.failure(directory, e);
         }
@@ -90,7 +85,7 @@ public final class Authority {
             X509CertificateHolder certificate = read(directory.resolve(CERTIFICATE), X509CertificateHolder.class);
             Object found = read(file, Object.class);
             PrivateKeyInfo info = found instanceof PEMKeyPair pair ? pair.getPrivateKeyInfo() : (PrivateKeyInfo) found;
-            return new Authority(directory, certificate, new JcaPEMKeyConverter().getPrivateKey(info));
+            return new Authority(certificate, new JcaPEMKeyConverter().getPrivateKey(info));
         } catch (NoSuchFileException e) {
             throw new CommandFailure(
                     ExitStatus.NOT_FOUND, "NO_AUTHORITY", "there is no " + e.getFile(), "varve cert ca makes it");
@@ -103,8 +98,8 @@ public final class Authority {
         }
     }
 
-    private static <T> T read(Path file, Class<T> kind) throws IOException {
-        try (PEMParser parser = new PEMParser(new StringReader(Files.readString(file)))) {
+    static <T> T read(Path file, Class<T> kind) throws IOException {
+        try (PEMParser parser = new PEMParser(new StringReader(text(file)))) {
             Object found = parser.readObject();
             if (found == null) {
                 throw new IOException(file + " has nothing in PEM");
@@ -113,40 +108,52 @@ public final class Authority {
         }
     }
 
-    /** A name or an address for a certificate. */
-    public static GeneralName host(String text) {
-        String host = text.strip().replaceAll("^\\[|]$", "");
-        if (IPAddress.isValid(host)) {
-            return new GeneralName(GeneralName.iPAddress, host);
-        }
-        if (!HOST.matcher(host).matches()) {
-            throw CommandFailure.usage(
-                    "'" + text + "' is no name of a host",
-                    "names and addresses alone, without a port: log-1.example,10.0.0.1");
-        }
-        return new GeneralName(GeneralName.dNSName, host);
+    /** A request may have come by mail, and through any editor. */
+    private static String text(Path file) throws IOException {
+        return new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).replaceAll("[^ -~\\r\\n]", "");
     }
 
-    /** Returns the directory with the node's files. */
-    public Path issue(int node, List<GeneralName> hosts) {
-        Path place = directory.resolve("node-" + node);
+    /** Writes tls.key, tls.crt and ca.crt; returns the serial number. */
+    public String issue(Subject subject, Path place) {
         try {
             KeyPair pair = pair();
-            X509v3CertificateBuilder builder =
-                    builder(certificate.getSubject(), NODE_LIFE, name("varve node " + node), pair);
-            builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
-            builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
-                KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
-            }));
-            List<GeneralName> all = new ArrayList<>();
-            all.add(new GeneralName(GeneralName.uniformResourceIdentifier, "varve:node:" + node));
-            all.addAll(hosts);
-            builder.addExtension(
-                    Extension.subjectAlternativeName, false, new GeneralNames(all.toArray(GeneralName[]::new)));
             PemOutput.secret(place.resolve("tls.key"), pair.getPrivate());
-            PemOutput.open(place.resolve("tls.crt"), signed(builder, key));
+            return sign(subject, pair.getPublic(), place);
+        } catch (IOException e) {
+            throw PemOutput.failure(place, e);
+        }
+    }
+
+    /** The same for a key that is elsewhere. */
+    String sign(Subject subject, PublicKey itsKey, Path place) {
+        try {
+            X509v3CertificateBuilder builder =
+                    builder(certificate.getSubject(), ISSUED_LIFE, name(subject.name()), itsKey);
+            Extensions extensions = subject.extensions();
+            for (var id : extensions.getExtensionOIDs()) {
+                builder.addExtension(extensions.getExtension(id));
+            }
+            X509CertificateHolder made = builder.build(signer(key));
+            PemOutput.open(place.resolve("tls.crt"), made);
             PemOutput.open(place.resolve(CERTIFICATE), certificate);
-            return place;
+            return made.getSerialNumber().toString(16);
+        } catch (IOException e) {
+            throw PemOutput.failure(place, e);
+        }
+    }
+
+    /** Writes tls.key, and returns the file that asks an authority for its certificate. */
+    static Path request(Subject subject, Path place) {
+        try {
+            KeyPair pair = pair();
+            Path file = place.resolve("tls.csr");
+            PemOutput.secret(place.resolve("tls.key"), pair.getPrivate());
+            PemOutput.open(
+                    file,
+                    new JcaPKCS10CertificationRequestBuilder(name(subject.name()), pair.getPublic())
+                            .addAttribute(PKCSObjectIdentifiers.pkcs_9_at_extensionRequest, subject.extensions())
+                            .build(signer(pair.getPrivate())));
+            return file;
         } catch (IOException e) {
             throw PemOutput.failure(place, e);
         }
@@ -166,7 +173,7 @@ public final class Authority {
         return new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.CN, text).build();
     }
 
-    private static X509v3CertificateBuilder builder(X500Name issuer, Duration life, X500Name subject, KeyPair pair) {
+    private static X509v3CertificateBuilder builder(X500Name issuer, Duration life, X500Name subject, PublicKey key) {
         Instant now = Instant.now();
         return new JcaX509v3CertificateBuilder(
                 issuer,
@@ -174,13 +181,13 @@ public final class Authority {
                 Date.from(now.minus(LEEWAY)),
                 Date.from(now.plus(life)),
                 subject,
-                Objects.requireNonNull(pair.getPublic()));
+                key);
     }
 
-    private static X509CertificateHolder signed(X509v3CertificateBuilder builder, PrivateKey key) {
+    private static ContentSigner signer(PrivateKey key) {
         try {
             String algorithm = "RSA".equals(key.getAlgorithm()) ? "SHA256withRSA" : "SHA256withECDSA";
-            return builder.build(new JcaContentSignerBuilder(algorithm).build(key));
+            return new JcaContentSignerBuilder(algorithm).build(key);
         } catch (OperatorCreationException e) {
             throw new CommandFailure(
                     ExitStatus.FAILURE,

@@ -12,8 +12,16 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "cert",
         aliases = "certs",
-        description = "Make certificates for nodes whose listeners have TLS.",
-        subcommands = {CertCa.class, CertNode.class})
+        description = "Make, look at and revoke certificates of nodes and clients.",
+        subcommands = {
+            CertCa.class,
+            CertNode.class,
+            CertClient.class,
+            CertRequest.class,
+            CertSign.class,
+            CertStatus.class,
+            CertRevoke.class
+        })
 public final class CertCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;

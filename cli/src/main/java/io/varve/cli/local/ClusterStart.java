@@ -51,7 +51,8 @@ final class ClusterStart {
             local.create(node.id());
             Path config = local.config(node.id());
             if (!Files.exists(config)) {
-                Files.writeString(config, NodeFile.text(node, local.data(node.id()), state.voters(), security.isOn()));
+                Files.writeString(
+                        config, NodeFile.text(node, local.data(node.id()), state.voters()) + security.settings());
             }
             state = state.with(LocalNode.stopped(node.id(), node.portBase()));
         }
@@ -69,9 +70,7 @@ final class ClusterStart {
             List<NodeLauncher.Started> started = launch(dead);
             Set<Integer> ids = awaited.stream().map(LocalNode::id).collect(Collectors.toSet());
             await(started, ids, timeout);
-            if (security.isOn()) {
-                security.appoint(state.nodes().get(0));
-            }
+
         } finally {
             progress.clear();
         }
@@ -125,7 +124,7 @@ final class ClusterStart {
         waited.removeIf(node -> !ids.contains(node.id()));
         while (!waited.isEmpty()) {
             for (LocalNode node : List.copyOf(waited)) {
-                if (NodeState.of(node) == NodeState.READY) {
+                if (NodeState.of(node, security) == NodeState.READY) {
                     waited.remove(node);
                     ready(node, started);
                 }
@@ -143,7 +142,7 @@ final class ClusterStart {
                         ExitStatus.UNAVAILABLE,
                         "REQUEST_TIMED_OUT",
                         "node " + late.id() + " (process " + late.pid() + ") runs, but was not ready within "
-                                + Units.span(timeout.toMillis()) + NodeState.complaints(late),
+                                + Units.span(timeout.toMillis()) + NodeState.complaints(late, security),
                         "it goes on by itself, and varve local up waits for it again, with VARVE_TIMEOUT for longer; its"
                                 + " log is " + local.log(late.id()));
             }

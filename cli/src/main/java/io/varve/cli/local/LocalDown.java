@@ -7,6 +7,7 @@ import io.varve.cli.ExitStatus;
 import io.varve.cli.LongWait;
 import io.varve.cli.Units;
 import io.varve.cli.WaitingTime;
+import io.varve.cli.profile.Profiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.time.Duration;
@@ -66,6 +67,7 @@ final class LocalDown implements Callable<Integer> {
             local.save(state);
             if (wipe) {
                 local.wipe();
+                new LocalSecurity(local).deleteProfile(new Profiles(console));
                 console.println("wiped " + local.root());
             }
         }

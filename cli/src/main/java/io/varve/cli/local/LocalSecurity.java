@@ -1,46 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.local;
 
-import io.varve.cli.CommandFailure;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.cert.Authority;
-import io.varve.client.Credentials;
-import io.varve.client.Tls;
-import io.varve.client.VarveClient;
-import io.varve.client.VarveException;
-import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.SecurityMessages;
-import io.varve.proto.v1.AccessMode;
-import io.varve.proto.v1.SetUserRequest;
+import io.varve.cli.cert.Subject;
+import io.varve.cli.profile.Profile;
+import io.varve.cli.profile.Profiles;
+import io.varve.proto.SecretFile;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
 import java.security.SecureRandom;
-import java.time.Duration;
+import java.security.cert.CertificateFactory;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.concurrent.CompletionException;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a local cluster made with {@code --secure} has more: an authority, certificates of its nodes, and an administrator whose
- * password is beside them. Stateless.
+ * password is beside them. Confined to one thread.
  *
  * <pre>
  * login/ca.crt, ca.key   the authority
  * login/password         of the user {@value #USER}
+ * login/admin            the same as nodes want it, for admin.file
+ * login/http-token       for /metrics
  * </pre>
  */
 public final class LocalSecurity {
     public static final String USER = "admin";
 
-    private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final int PASSWORD_BYTES = 16;
-    /** How soon all nodes have told what they understand. */
-    private static final String TOO_EARLY = "UNSUPPORTED_VERSION";
 
     private final LocalDirectory local;
+    private @Nullable SSLSocketFactory sockets;
 
     LocalSecurity(LocalDirectory local) {
         this.local = local;
@@ -69,80 +72,97 @@ public final class LocalSecurity {
     }
 
     /** Before the first node is made. */
-    void begin() {
+    void begin() throws IOException {
+        Files.createDirectories(login());
+        String password = drawn();
+        write(password(), password);
+        write(login().resolve("admin"), USER + ":" + password);
+        write(login().resolve("http-token"), drawn());
         Authority.create(login());
+    }
+
+    /** Lines for node.yaml. A node works in its own directory, wherever the whole is moved. */
+    String settings() {
+        return isOn() ? "security: on\nadmin.file: ../login/admin\nhttp.token.file: ../login/http-token\n" : "";
+    }
+
+    public Profile profile(String bootstrap) {
+        return new Profile(bootstrap, authorities().toString(), USER, password().toString(), "", "");
+    }
+
+    /** Returns its name: "local", unless another cluster has that. */
+    String saveProfile(Profiles profiles, String bootstrap) throws IOException {
+        String name = "local";
+        for (int n = 2; profiles.has(name) && !isOwn(profiles.get(name)); n++) {
+            name = "local-" + n;
+        }
+        profiles.put(name, profile(bootstrap));
+        return name;
+    }
+
+    void deleteProfile(Profiles profiles) throws IOException {
+        for (String name : profiles.names()) {
+            if (name.matches("local(-\\d+)?") && isOwn(profiles.get(name))) {
+                profiles.delete(name);
+            }
+        }
+    }
+
+    private boolean isOwn(Profile profile) {
+        return profile.passwordFile().equals(password().toString());
+    }
+
+    /** To the HTTP port of a node. */
+    HttpURLConnection connect(int port, String path) throws IOException {
+        URI uri = URI.create((isOn() ? "https" : "http") + "://127.0.0.1:" + port + path);
+        HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
+        if (connection instanceof HttpsURLConnection encrypted) {
+            encrypted.setSSLSocketFactory(sockets());
+            encrypted.setRequestProperty(
+                    "Authorization", "Bearer " + SecretFile.firstLine(login().resolve("http-token")));
+        }
+        return connection;
+    }
+
+    private SSLSocketFactory sockets() throws IOException {
+        if (sockets == null) {
+            try (InputStream in = Files.newInputStream(authorities())) {
+                KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
+                trusted.load(null, null);
+                for (var one : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+                    trusted.setCertificateEntry("authority-" + trusted.size(), one);
+                }
+                TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+                trust.init(trusted);
+                SSLContext context = SSLContext.getInstance("TLS");
+                context.init(null, trust.getTrustManagers(), null);
+                sockets = context.getSocketFactory();
+            } catch (GeneralSecurityException e) {
+                throw new IOException(authorities() + " has no certificate", e);
+            }
+        }
+        return sockets;
     }
 
     /** Of a node that is formatted and has none yet. */
     void certify(int node) throws IOException {
         Path place = local.data(node).resolve("tls");
         if (!Files.exists(place)) {
-            Path made = Authority.open(login())
-                    .issue(node, List.of(Authority.host("localhost"), Authority.host("127.0.0.1")));
+            Path made = login().resolve("node-" + node);
+            Authority.open(login()).issue(Subject.node(node, List.of("localhost", "127.0.0.1")), made);
             Files.move(made, place);
         }
     }
 
-    /** Makes the administrator, once the nodes take part, and lets rules count from then on. */
-    void appoint(LocalNode first) throws IOException {
-        if (Files.exists(password())) {
-            return;
-        }
+    private static String drawn() {
         byte[] random = new byte[PASSWORD_BYTES];
         new SecureRandom().nextBytes(random);
-        String password = HexFormat.of().formatHex(random);
-        String token = Files.readAllLines(local.data(first.id()).resolve("owner")).stream()
-                .filter(line -> line.startsWith("token="))
-                .map(line -> line.substring("token=".length()))
-                .findFirst()
-                .orElse("");
-        try (VarveClient client = VarveClient.builder()
-                .bootstrap(first.addresses().bootstrap())
-                .clientId("varve-cli")
-                .requestTimeout(LIMIT)
-                .tls(Tls.trust(authorities()))
-                .credentials(Credentials.owner(token))
-                .build()) {
-            SecurityMessages security = AdminMessages.of(client).securityMessages();
-            untilAllUnderstand(() -> security.setUser(SetUserRequest.newBuilder()
-                            .setName(USER)
-                            .setSuperUser(true)
-                            .addAllVerifiers(SecurityMessages.verifiers(password.toCharArray()))
-                            .build())
-                    .join());
-            security.setMode(AccessMode.ACCESS_MODE_ENFORCE).join();
-        }
-        Path next = login().resolve("password.new");
-        Files.deleteIfExists(next);
-        Files.createFile(next, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-        Files.writeString(next, password + "\n", StandardOpenOption.WRITE);
-        Files.move(next, password());
+        return HexFormat.of().formatHex(random);
     }
 
-    /** A new cluster agrees on what it can do when its last node has registered. */
-    private static void untilAllUnderstand(Runnable change) {
-        long deadline = System.nanoTime() + LIMIT.toNanos();
-        while (true) {
-            try {
-                change.run();
-                return;
-            } catch (CompletionException e) {
-                boolean early = e.getCause() instanceof VarveException why
-                        && why.details().reason().equals(TOO_EARLY);
-                if (!early || System.nanoTime() - deadline > 0) {
-                    throw e;
-                }
-                pause();
-            }
-        }
-    }
-
-    private static void pause() {
-        try {
-            Thread.sleep(100);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new CommandFailure(ExitStatus.FAILURE, "INTERRUPTED", "interrupted", "");
-        }
+    private static void write(Path file, String secret) throws IOException {
+        Files.deleteIfExists(file);
+        Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        Files.writeString(file, secret + "\n", StandardOpenOption.WRITE);
     }
 }

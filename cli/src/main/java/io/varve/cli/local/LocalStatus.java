@@ -49,7 +49,7 @@ final class LocalStatus implements Callable<Integer> {
             Map<String, String> addresses = node.addresses().all();
             table.row(
                     node.id(),
-                    NodeState.of(node),
+                    NodeState.of(node, new LocalSecurity(local)),
                     node.isAlive() ? node.pid() : "-",
                     String.valueOf(addresses.get("public")),
                     String.valueOf(addresses.get("peer")),
@@ -66,7 +66,7 @@ final class LocalStatus implements Callable<Integer> {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("id", node.id());
         map.put("pid", node.isAlive() ? node.pid() : 0);
-        map.put("state", NodeState.of(node).toString());
+        map.put("state", NodeState.of(node, new LocalSecurity(local)).toString());
         map.put("addresses", node.addresses().all());
         map.put("directory", local.nodeDirectory(node.id()).toString());
         map.put("log", local.log(node.id()).toString());

@@ -6,6 +6,7 @@ import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
 import io.varve.cli.WaitingTime;
+import io.varve.cli.profile.Profiles;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.channels.FileChannel;
@@ -90,18 +91,28 @@ final class LocalUp implements Callable<Integer> {
             secure(local);
             up = new ClusterStart(there, local, launcher, console).run(WaitingTime.orAtLeast(LIMIT, timeout, console));
         }
-        if (!directory.isDefault() || up.nodes().get(0).portBase() != NodeAddresses.DEFAULT_PORT_BASE) {
-            LocalSecurity security = new LocalSecurity(local);
-            console.println("for other commands: export VARVE_BOOTSTRAP=" + up.bootstrap()
-                    + (security.isOn()
-                            ? " VARVE_CA=" + security.authorities() + " VARVE_USER=" + LocalSecurity.USER
-                                    + " VARVE_PASSWORD_FILE=" + security.password()
-                            : ""));
-        }
+        tellTheWayIn(up, new LocalSecurity(local));
         return ExitStatus.OK.code();
     }
 
-    private void secure(LocalDirectory local) {
+    private void tellTheWayIn(LocalState up, LocalSecurity security) throws IOException {
+        Profiles profiles = new Profiles(console);
+        String own = security.isOn() ? security.saveProfile(profiles, up.bootstrap()) : "";
+        if (security.isOn()) {
+            console.println("its login is the profile " + own
+                    + (directory.isDefault() ? ", which commands take by themselves here; elsewhere" : "")
+                    + ": export VARVE_PROFILE=" + own);
+        } else if (!directory.isDefault() || up.nodes().get(0).portBase() != NodeAddresses.DEFAULT_PORT_BASE) {
+            console.println("for other commands: export VARVE_BOOTSTRAP=" + up.bootstrap());
+        }
+        profiles.inUse()
+                .filter(name -> !name.equals(own))
+                .ifPresent(name -> console.err()
+                        .println("note: commands go to the cluster of the profile " + name
+                                + ", not to this one, until varve profile use --none"));
+    }
+
+    private void secure(LocalDirectory local) throws IOException {
         LocalSecurity security = new LocalSecurity(local);
         if (!secure || security.isOn()) {
             return;

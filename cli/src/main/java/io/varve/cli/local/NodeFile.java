@@ -11,19 +11,7 @@ final class NodeFile {
 
     /** @param voters of the cluster; a node that is alone need not be told */
     static String text(LocalNode node, Path data, List<LocalNode> voters) {
-        return text(node, data, voters, false);
-    }
 
-    /** @param isSecure whether its certificates will be in its storage directory */
-    static String text(LocalNode node, Path data, List<LocalNode> voters, boolean isSecure) {
-        String text = open(node, data, voters);
-        return isSecure
-                ? text.replaceAll("(?m)^    advertised: .*$", "$0\n    tls: on\n    auth: required")
-                        + "peer.tls: strict\n"
-                : text;
-    }
-
-    private static String open(LocalNode node, Path data, List<LocalNode> voters) {
         NodeAddresses addresses = node.addresses();
         String text = """
                 # Written by `varve local up`, which touches it again only when this directory was moved: change what you like.

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
-import java.net.URI;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
@@ -19,32 +18,31 @@ enum NodeState {
 
     private static final int TIMEOUT_MILLIS = 5_000;
 
-    static NodeState of(LocalNode node) {
+    static NodeState of(LocalNode node, LocalSecurity security) {
         if (!node.isAlive()) {
             return STOPPED;
         }
-        return isReady(node.addresses()) ? READY : NOT_READY;
+        return isReady(node.addresses(), security) ? READY : NOT_READY;
     }
 
-    private static boolean isReady(NodeAddresses addresses) {
+    private static boolean isReady(NodeAddresses addresses, LocalSecurity security) {
         try {
-            return ask(addresses).getResponseCode() == HttpURLConnection.HTTP_OK;
+            return ask(addresses, security).getResponseCode() == HttpURLConnection.HTTP_OK;
         } catch (IOException e) {
             return false;
         }
     }
 
-    private static HttpURLConnection ask(NodeAddresses addresses) throws IOException {
-        URI uri = URI.create("http://127.0.0.1:" + addresses.httpPort() + "/health/ready");
-        HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
+    private static HttpURLConnection ask(NodeAddresses addresses, LocalSecurity security) throws IOException {
+        HttpURLConnection connection = security.connect(addresses.httpPort(), "/health/ready");
         connection.setConnectTimeout(TIMEOUT_MILLIS);
         connection.setReadTimeout(TIMEOUT_MILLIS);
         return connection;
     }
 
     /** What a node that is not ready says is in its way, as the end of a sentence; empty if it does not say. */
-    static String complaints(LocalNode node) {
-        try (InputStream answer = ask(node.addresses()).getErrorStream()) {
+    static String complaints(LocalNode node, LocalSecurity security) {
+        try (InputStream answer = ask(node.addresses(), security).getErrorStream()) {
             return answer == null
                     ? ""
                     : new ObjectMapper()

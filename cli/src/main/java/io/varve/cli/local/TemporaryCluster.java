@@ -143,7 +143,7 @@ public final class TemporaryCluster implements AutoCloseable {
                 throw started.failure();
             }
         }
-        return NodeState.of(node(id)) == NodeState.READY;
+        return NodeState.of(node(id), new LocalSecurity(local)) == NodeState.READY;
     }
 
     public boolean isAlive(int id) {

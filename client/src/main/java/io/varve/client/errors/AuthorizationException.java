@@ -11,4 +11,19 @@ public final class AuthorizationException extends VarveException {
     public AuthorizationException(ErrorDetails details) {
         super(details);
     }
+
+    /** Such as {@code User:billing}; empty if the node has not said. */
+    public String principal() {
+        return details().metadata().getOrDefault("principal", "");
+    }
+
+    /** Such as {@code write}; empty if the node has not said. */
+    public String operation() {
+        return details().metadata().getOrDefault("operation", "");
+    }
+
+    /** Such as {@code topic:orders}, or {@code cluster}; empty if the node has not said. */
+    public String resource() {
+        return details().metadata().getOrDefault("resource", "");
+    }
 }

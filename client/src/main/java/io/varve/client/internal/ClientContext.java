@@ -29,8 +29,9 @@ public final class ClientContext implements AutoCloseable {
 
     public ClientContext(ClientSettings settings) {
         this.settings = settings;
-        this.connections = new Connections(settings.clientId(), settings.access());
+
         this.timer = new Timer("varve-" + settings.clientId() + "-timer");
+        this.connections = new Connections(settings.clientId(), settings.access(), timer);
         this.cluster = new Cluster(settings, connections, timer);
         this.callbacks = new ThreadPoolExecutor(
                 1,

@@ -4,6 +4,7 @@ package io.varve.client.internal;
 import io.varve.transport.ClientTrust;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,14 +17,35 @@ public record ClientSettings(
      * How it gets in.
      *
      * @param trust whose certificates it believes; null for no TLS
-     * @param authorization goes with each call; null for nobody in particular
-     * @param onlyBootstrap whether other nodes than those at the bootstrap addresses would not believe it
+     * @param reloads whether the files of {@code trust} are read again
+     * @param login null for nobody in particular
      */
     public record Access(
-            @Nullable ClientTrust trust, @Nullable String authorization, boolean onlyBootstrap) {
-        @Override
-        public String toString() {
-            return (trust == null ? "plain" : "TLS") + (authorization == null ? "" : ", with login");
+            @Nullable ClientTrust trust,
+            boolean reloads,
+            @Nullable Login login) {
+
+        public Access {
+            if (trust != null && login != null && login.isOwner()) {
+                trust = trust.forAnyName();
+            }
+        }
+
+        /** Whether other nodes than those at the bootstrap addresses would not believe it. */
+        boolean onlyBootstrap() {
+            return login != null && login.isOwner();
+        }
+    }
+
+    /**
+     * Who it says it is.
+     *
+     * @param user empty for the owner of a node
+     * @param secret the password, or the owner's word; may read a file
+     */
+    public record Login(String user, Supplier<String> secret) {
+        public boolean isOwner() {
+            return user.isEmpty();
         }
     }
 

@@ -11,16 +11,21 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.varve.transport.ChannelFactory;
 import io.varve.transport.ChannelSettings;
+import io.varve.transport.ClientTrust;
 import io.varve.transport.EventLoops;
+import io.varve.transport.TlsFileException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Connections to each address, made when first needed, and the threads that serve them. One is enough, but for a client with
@@ -41,22 +46,34 @@ public final class Connections implements AutoCloseable {
     /** Of the 64 calls that a node takes; the others are for calls that end. */
     private static final int STREAMS_PER_CONNECTION = 48;
 
-    private static final Metadata.Key<String> AUTHORIZATION =
-            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Duration FILES_LOOK = Duration.ofSeconds(10);
+    private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
 
     private final String clientId;
     private final ClientSettings.Access access;
     private final EventLoops loops;
-    private final ChannelFactory factory;
+    private final Timer timer;
+    private final List<ManagedChannel> retired =
+            new ArrayList<>(); // guarded by channels; made by earlier files, and their streams go on
+    private ChannelFactory factory; // guarded by channels
+
     private final Map<NodeAddress, List<Connection>> channels = new HashMap<>(); // guarded by itself
     private boolean closed; // guarded by channels
 
-    Connections(String clientId, ClientSettings.Access access) {
+    Connections(String clientId, ClientSettings.Access access, Timer timer) {
+        this.timer = timer;
         this.clientId = clientId;
         this.access = access;
         this.loops = EventLoops.open("varve-" + clientId, 1);
+        this.factory = factory(loops, access.trust());
+        if (access.trust() != null && access.reloads()) {
+            lookLater(access.trust());
+        }
+    }
+
+    private static ChannelFactory factory(EventLoops loops, @Nullable ClientTrust trust) {
         ChannelSettings settings = ChannelSettings.forMessagesUpTo(MAX_BATCH_BYTES, "varve-java");
-        this.factory = new ChannelFactory(
+        return new ChannelFactory(
                 loops,
                 new ChannelSettings(
                         settings.maxInboundMessageBytes(),
@@ -65,7 +82,35 @@ public final class Connections implements AutoCloseable {
                         settings.keepAlive(),
                         settings.keepAliveTimeout(),
                         settings.userAgent()),
-                access.trust());
+                trust);
+    }
+
+    private void lookLater(ClientTrust inUse) {
+        timer.after(FILES_LOOK.toNanos(), () -> lookLater(renewed(inUse)));
+    }
+
+    /** A connection keeps the certificate that it began with, so new files need new connections. */
+    private ClientTrust renewed(ClientTrust inUse) {
+        Optional<ClientTrust> next = Optional.empty();
+        try {
+            next = inUse.renewed();
+        } catch (TlsFileException e) {
+            LOG.warn("{}; the files before stay in use", e.getMessage());
+        }
+        synchronized (channels) {
+            retired.forEach(ManagedChannel::shutdown); // only now: a call may have been about to begin on one
+            retired.removeIf(ManagedChannel::isTerminated);
+            if (next.isPresent()) {
+                factory = factory(loops, next.get());
+                retireAll();
+            }
+        }
+        return next.orElse(inUse);
+    }
+
+    private void retireAll() {
+        channels.values().forEach(some -> some.forEach(connection -> retired.add(connection.channel)));
+        channels.clear();
     }
 
     /** Starts a call. Its callbacks come on an event loop, and must not block. */
@@ -78,18 +123,12 @@ public final class Connections implements AutoCloseable {
             // Whoever calls has waited already; gRPC's own pauses grow to minutes.
             channel.resetConnectBackoff();
         }
-        ClientCall<Q, R> call = channel.newCall(method, options);
+        NodeLogin login = connection.login;
+        ClientCall<Q, R> call = channel.newCall(method, options.withCallCredentials(login));
         Metadata headers = new Metadata();
         headers.put(CLIENT_ID, ascii(clientId));
-        String authorization = access.authorization();
-        if (authorization != null && (access.trust() != null || address.isThisMachine())) {
-            headers.put(AUTHORIZATION, authorization);
-        }
-        if (stream) {
-            call.start(connection.counting(listener), headers);
-        } else {
-            call.start(listener, headers);
-        }
+        ClientCall.Listener<R> counted = stream ? connection.counting(listener) : listener;
+        call.start(login == null ? counted : login.watching(counted), headers);
         return call;
     }
 
@@ -120,7 +159,10 @@ public final class Connections implements AutoCloseable {
                     return connection.taken(stream);
                 }
             }
-            Connection next = new Connection(factory.create(address.host(), address.port()));
+            ManagedChannel channel = factory.create(address.host(), address.port());
+            ClientSettings.Login login = access.trust() != null || address.isThisMachine() ? access.login() : null;
+            Connection next =
+                    new Connection(channel, login == null ? null : new NodeLogin(channel, login, timer.now()));
             all.add(next);
             return next.taken(stream);
         }
@@ -139,10 +181,8 @@ public final class Connections implements AutoCloseable {
                 return;
             }
             closed = true;
-            all = channels.values().stream()
-                    .flatMap(List::stream)
-                    .map(connection -> connection.channel)
-                    .toList();
+            retireAll();
+            all = List.copyOf(retired);
         }
         all.forEach(ManagedChannel::shutdownNow);
         long deadline = System.nanoTime() + CLOSE_TIMEOUT.toNanos();
@@ -160,7 +200,10 @@ public final class Connections implements AutoCloseable {
         private final ManagedChannel channel;
         private final AtomicInteger streams = new AtomicInteger();
 
-        Connection(ManagedChannel channel) {
+        private final @Nullable NodeLogin login;
+
+        Connection(ManagedChannel channel, @Nullable NodeLogin login) {
+            this.login = login;
             this.channel = channel;
         }
 

@@ -120,6 +120,7 @@ public final class Exceptions {
             Map.entry("GROUP_SUBSCRIBED_TO_TOPIC", GroupSubscribedToTopicException::new),
             Map.entry("OFFSET_METADATA_TOO_LARGE", OffsetMetadataTooLargeException::new),
             Map.entry("SASL_AUTHENTICATION_FAILED", AuthenticationException::new),
+            Map.entry("LOGIN_EXPIRED", AuthenticationException::new),
             Map.entry("UNSUPPORTED_SASL_MECHANISM", AuthenticationException::new),
             Map.entry("TOPIC_AUTHORIZATION_FAILED", AuthorizationException::new),
             Map.entry("GROUP_AUTHORIZATION_FAILED", AuthorizationException::new),

@@ -34,7 +34,7 @@ public record NodeAddress(String host, int port) {
 
     /** Whether nobody else can read along on the way there. */
     public boolean isThisMachine() {
-        return host.equals("localhost") || host.equals("::1") || host.startsWith("127.");
+        return host.equals("localhost") || host.equals("::1") || host.matches("127(\\.\\d{1,3}){3}");
     }
 
     @Override

@@ -22,7 +22,7 @@ final class TlsFailures {
         if (TlsMismatch.isWantedThere(status)) {
             return failed(
                     what + " failed: the node speaks TLS there, and this client does not",
-                    "give it the cluster's ca.crt: --ca FILE, VARVE_CA, or tls(..) of the client");
+                    "give it the cluster's ca.crt: --ca FILE, VARVE_CA, a profile, or tls(..) of the client");
         }
         Throwable untrusted = CallFailure.find(failure, UntrustedCertificateException.class);
         if (untrusted != null) {

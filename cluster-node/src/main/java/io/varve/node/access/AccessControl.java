@@ -2,6 +2,7 @@
 package io.varve.node.access;
 
 import io.varve.metadata.access.AccessMode;
+import io.varve.metadata.access.AccessRule;
 import io.varve.metadata.access.AccessRules;
 import io.varve.metadata.access.Asker;
 import io.varve.metadata.access.SecurityImage;
@@ -9,7 +10,9 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
+import java.util.EnumSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 
@@ -19,14 +22,58 @@ public final class AccessControl {
     /** What Kafka calls the cluster in its rules. */
     public static final String CLUSTER = "kafka-cluster";
 
+    private static final Set<Operation> CHANGES = EnumSet.of(
+            Operation.OPERATION_CREATE,
+            Operation.OPERATION_DELETE,
+            Operation.OPERATION_ALTER,
+            Operation.OPERATION_ALTER_CONFIGS);
+
+    /** An operator's changes that need no more than a reader's right. */
+    private static final Set<String> CHANGING_CALLS = Set.of("ResetOffsets", "RemoveMembers");
+
     private final Supplier<MetadataImage> image;
+    private final AccessMode firstMode;
+    private final AuditLog audit;
+    private final OpenCalls calls;
+    private final Throttle producers = new Throttle(System::nanoTime);
+    private final Throttle consumers = new Throttle(System::nanoTime);
     private final RefusalLog refusals;
     // Volatile: whoever finds it older than the image makes it anew; two who do so make equal ones.
     private volatile AccessRules rules = new AccessRules(SecurityImage.EMPTY);
 
-    public AccessControl(Supplier<MetadataImage> image, RefusalLog refusals) {
+    /** @param firstMode what counts until the cluster has a mode */
+    public AccessControl(Supplier<MetadataImage> image, AccessMode firstMode, AuditLog audit) {
         this.image = image;
-        this.refusals = refusals;
+        this.firstMode = firstMode;
+        this.audit = audit;
+        this.refusals = new RefusalLog(audit, System::currentTimeMillis);
+        this.calls = new OpenCalls(() -> image.get().security(), System::currentTimeMillis);
+    }
+
+    public AuditLog audit() {
+        return audit;
+    }
+
+    public OpenCalls calls() {
+        return calls;
+    }
+
+    public boolean isEnforcing() {
+        return mode(rules()) == AccessMode.ENFORCE;
+    }
+
+    private AccessMode mode(AccessRules now) {
+        return now.image().isDecided() ? now.image().mode() : firstMode;
+    }
+
+    int produced(String principal, long bytes) {
+        return producers.charge(
+                principal, image.get().security().quota(principal).produce(), bytes);
+    }
+
+    int consumed(String principal, long bytes) {
+        return consumers.charge(
+                principal, image.get().security().quota(principal).consume(), bytes);
     }
 
     /** The same object as long as nothing has changed. */
@@ -48,21 +95,30 @@ public final class AccessControl {
         return image.get().topic(id).map(TopicImage::name);
     }
 
-    /** Whether it passes; it is noted if a rule would be missing. */
-    boolean passes(Asker who, Operation operation, Resource resource, String name) {
+    /** Whether it passes; it is noted if a rule would be missing, or if it is a change. */
+    boolean passes(Rights by, Operation operation, Resource resource, String name) {
         AccessRules now = rules();
-        AccessMode mode = now.image().mode();
-        if (mode == AccessMode.OFF || isAllowed(now, who, operation, resource, name)) {
+        AccessMode mode = mode(now);
+        boolean isAllowed = mode == AccessMode.OFF || isAllowed(now, by.who(), operation, resource, name);
+        if (isAllowed && !CHANGES.contains(operation) && !CHANGING_CALLS.contains(by.call())) {
             return true;
         }
-        refusals.note(who, operation, resource, name, mode);
-        return mode == AccessMode.OBSERVE;
+        Question question = new Question(operation, resource, Words.shortened(name));
+        Optional<AccessRule> rule = mode == AccessMode.OFF
+                ? Optional.empty()
+                : now.decide(by.who(), operation, resource, name).rule();
+        if (isAllowed) {
+            audit.allowed(by, question, rule);
+        } else {
+            refusals.note(by, question, rule, mode);
+        }
+        return isAllowed || mode == AccessMode.OBSERVE;
     }
 
     /** Whether anybody would notice that something is left out of an answer. */
     boolean sees(Asker who, Operation operation, Resource resource, String name) {
         AccessRules now = rules();
-        return now.image().mode() != AccessMode.ENFORCE || isAllowed(now, who, operation, resource, name);
+        return mode(now) != AccessMode.ENFORCE || isAllowed(now, who, operation, resource, name);
     }
 
     private static boolean isAllowed(

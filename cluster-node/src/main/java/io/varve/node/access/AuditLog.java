@@ -3,11 +3,12 @@ package io.varve.node.access;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.varve.metadata.access.Asker;
-import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.Resource;
+import io.varve.kafka.port.Origin;
+import io.varve.metadata.access.AccessRule;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,35 +36,53 @@ public final class AuditLog {
         this.lines = lines;
     }
 
-    /** @param call the method, as gRPC or Kafka name it */
-    public void changed(Asker who, String call, String what) {
-        Map<String, Object> line = line("change", who);
-        line.put("call", call);
+    /** Users, rules, quotas or certificates have changed. */
+    public void changed(Rights by, String what) {
+        Map<String, Object> line = line("change", by);
         line.put("what", what);
         write(line);
     }
 
+    /** Somebody was let through to change something; whether that succeeds is not known yet. */
+    void allowed(Rights by, Question question, Optional<AccessRule> rule) {
+        write(line("allowed", by, question, rule));
+    }
+
     /** @param isEnforced else it passed, and would have been refused */
-    void refused(Asker who, Operation operation, Resource resource, String name, long count, boolean isEnforced) {
-        Map<String, Object> line = line(isEnforced ? "refused" : "would-refuse", who);
-        line.put("operation", Words.of(operation));
-        line.put("resource", Words.of(resource));
-        line.put("name", name);
+    void refused(Rights by, Question question, Optional<AccessRule> rule, long count, boolean isEnforced) {
+        Map<String, Object> line = line(isEnforced ? "refused" : "would-refuse", by, question, rule);
         line.put("count", count);
         write(line);
     }
 
-    void loginFailed(Asker who, String why) {
-        Map<String, Object> line = line("login-failed", who);
+    void loginFailed(String principal, Origin from, String why) {
+        Map<String, Object> line = line("login-failed", principal, from);
         line.put("why", why);
         write(line);
     }
 
-    private static Map<String, Object> line(String event, Asker who) {
+    private static Map<String, Object> line(String event, Rights by, Question question, Optional<AccessRule> rule) {
+        Map<String, Object> line = line(event, by);
+        line.put("operation", Words.of(question.operation()));
+        line.put("resource", Words.of(question.resource()));
+        line.put("name", question.name());
+        rule.ifPresent(decided -> line.put("rule", Words.of(decided)));
+        return line;
+    }
+
+    private static Map<String, Object> line(String event, Rights by) {
+        Map<String, Object> line = line(event, by.who().principal(), by.from());
+        line.put("call", by.call());
+        return line;
+    }
+
+    private static Map<String, Object> line(String event, String principal, Origin from) {
         Map<String, Object> line = new LinkedHashMap<>();
+        line.put("time", Instant.now().toString());
         line.put("event", event);
-        line.put("principal", who.principal());
-        line.put("address", who.host());
+        line.put("principal", principal);
+        line.put("address", from.host());
+        line.put("listener", from.listener());
         return line;
     }
 

@@ -1,110 +1,161 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.access;
 
+import io.grpc.StatusRuntimeException;
+import io.varve.kafka.port.Origin;
 import io.varve.metadata.access.Asker;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
-import java.net.InetAddress;
+import io.varve.transport.ClientCertificates;
 import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
 import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /** Finds out who calls, from what each call brings along. <i>Thread-safe.</i> */
 public final class Authenticator {
 
-    private static final String BASIC = "basic";
-    private static final String OWNER = "varve-owner";
-
     private final Passwords passwords;
-    private final @Nullable OwnerFile owner;
+    private final Tokens tokens;
+    private final ClientCertificates certificates;
+    private final OwnerFile owner;
+    private final AccessControl control;
 
-    /** @param owner null for a node that has none */
-    public Authenticator(Passwords passwords, @Nullable OwnerFile owner) {
+    public Authenticator(
+            Passwords passwords,
+            Tokens tokens,
+            ClientCertificates certificates,
+            OwnerFile owner,
+            AccessControl control) {
         this.passwords = passwords;
+        this.tokens = tokens;
+        this.certificates = certificates;
         this.owner = owner;
+        this.control = control;
     }
 
     /**
      * How a call came in.
      *
      * @param isLocal whether it comes from this machine
-     * @param isPrivate whether nobody on the way can read along
+     * @param tls null in the clear
      * @param mustLogIn whether callers have to say who they are
      */
-    public record Way(InetAddress from, boolean isLocal, boolean isPrivate, boolean mustLogIn) {}
+    public record Way(
+            Origin from, boolean isLocal, @Nullable SSLSession tls, boolean mustLogIn) {}
 
-    /** The principal, mostly at once; fails with the status that ends the call. */
-    public CompletableFuture<String> principal(@Nullable String authorization, Way way) {
-        if (authorization == null) {
-            return way.mustLogIn()
-                    ? refused(
-                            ErrorReason.ERROR_REASON_SASL_AUTHENTICATION_FAILED,
-                            "this listener wants to know who calls",
-                            "say who you are: --user NAME --password-file FILE")
-                    : CompletableFuture.completedFuture(Asker.ANONYMOUS);
+    /** Mostly at once; fails with the status that ends the call. What is shown and not believed is never taken for nothing. */
+    public CompletableFuture<Proof> prove(@Nullable String authorization, Way way) {
+        try {
+            if (authorization == null) {
+                return CompletableFuture.completedFuture(withoutHeader(way));
+            }
+            int space = authorization.indexOf(' ');
+            String word = authorization.substring(space + 1).strip();
+            return switch (authorization.substring(0, Math.max(0, space)).toLowerCase(Locale.ROOT)) {
+                case "varve" -> CompletableFuture.completedFuture(byToken(word));
+                case "varve-owner" -> CompletableFuture.completedFuture(byOwnerFile(word, way));
+                case "basic" -> byPassword(word, way);
+                default ->
+                    throw status(
+                            ErrorReason.ERROR_REASON_UNSUPPORTED_SASL_MECHANISM,
+                            "the authorization header is of a kind that is unknown here",
+                            "use Basic, or Varve with a token of LoginService");
+            };
+        } catch (StatusRuntimeException refusal) {
+            return CompletableFuture.failedFuture(refusal);
         }
-        int space = authorization.indexOf(' ');
-        String scheme = space < 0 ? authorization : authorization.substring(0, space);
-        String word = authorization.substring(space + 1).strip();
-        if (scheme.equalsIgnoreCase(BASIC)) {
-            return basic(word, way);
-        }
-        if (scheme.equalsIgnoreCase(OWNER)) {
-            return owner != null && way.isLocal() && owner.isToken(word)
-                    ? CompletableFuture.completedFuture(Asker.OWNER)
-                    : refused(
-                            ErrorReason.ERROR_REASON_SASL_AUTHENTICATION_FAILED,
-                            "that is not the word in this node's owner file",
-                            "the node writes another at each start, and takes it from its own machine only");
-        }
-        return refused(
-                ErrorReason.ERROR_REASON_UNSUPPORTED_SASL_MECHANISM,
-                "authorization by \"" + scheme + "\" is unknown here",
-                "use Basic");
     }
 
-    private CompletableFuture<String> basic(String word, Way way) {
-        if (!way.isPrivate()) {
-            return refused(
-                    ErrorReason.ERROR_REASON_SASL_AUTHENTICATION_FAILED,
+    private Proof withoutHeader(Way way) {
+        List<X509Certificate> chain = ClientCertificates.shown(way.tls());
+        if (!chain.isEmpty()) {
+            return byCertificate(chain, way.from());
+        }
+        if (way.mustLogIn()) {
+            throw refused(
+                    "this listener wants to know who calls",
+                    "say who you are: --user NAME --password-file FILE, --cert FILE --cert-key FILE, or --profile NAME");
+        }
+        return Proof.of(Asker.ANONYMOUS);
+    }
+
+    /** @throws StatusRuntimeException if it is not believed */
+    Proof byCertificate(List<X509Certificate> chain, Origin from) {
+        Proof proof = Proof.of(chain);
+        String problem = certificates.problem(chain);
+        String why = problem.isEmpty()
+                ? control.calls().whyVoid(proof)
+                : "the certificate of " + proof.principal() + " " + problem;
+        if (!why.isEmpty()) {
+            control.audit().loginFailed(proof.principal(), from, why);
+            throw refused(why, "varve cert client NAME makes another one");
+        }
+        return proof;
+    }
+
+    private Proof byToken(String token) {
+        return tokens.find(token)
+                .filter(proof -> control.calls().whyVoid(proof).isEmpty())
+                .orElseThrow(() -> status(
+                        ErrorReason.ERROR_REASON_LOGIN_EXPIRED,
+                        "the token has ended, or is not one of this node",
+                        "log in again"));
+    }
+
+    private Proof byOwnerFile(String word, Way way) {
+        if (way.isLocal() && owner.isToken(word)) {
+            return Proof.of(Asker.OWNER);
+        }
+        String why = "that is not the word in this node's owner file";
+        control.audit().loginFailed(Asker.OWNER, way.from(), why);
+        throw refused(why, "the node writes another at each start, and takes it from its own machine only");
+    }
+
+    private CompletableFuture<Proof> byPassword(String word, Way way) {
+        if (way.tls() == null && !way.isLocal()) {
+            throw refused(
                     "a password came in the clear, and was not looked at",
                     "use a listener with TLS, and change the password");
         }
-        String text;
-        try {
-            text = new String(Base64.getDecoder().decode(word), StandardCharsets.UTF_8);
-        } catch (IllegalArgumentException e) {
-            return refused(
-                    ErrorReason.ERROR_REASON_SASL_AUTHENTICATION_FAILED, "the authorization header is no Base64", "");
+        String[] parts = decoded(word).split(":", 2);
+        if (parts.length < 2) {
+            throw refused("the authorization header is not Base64 of NAME:PASSWORD", "");
         }
-        int colon = text.indexOf(':');
-        String name = colon < 0 ? text : text.substring(0, colon);
-        String password = colon < 0 ? "" : text.substring(colon + 1);
-        if (passwords.isKnown(name, password)) {
-            return CompletableFuture.completedFuture(Asker.USER + name);
-        }
-        return passwords.check(name, password, way.from().getHostAddress()).handle((isRight, failure) -> {
+        return passwords.check(parts[0], parts[1], way.from()).handle((user, failure) -> {
             if (failure != null) {
-                throw ErrorReasons.toStatus(ErrorReasons.error(
+                throw status(
                         ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
                         "too many log in at this moment",
-                        "try again soon",
-                        Outcome.OUTCOME_NOT_APPLIED,
-                        Map.of()));
+                        "try again soon");
             }
-            if (!isRight) {
-                throw ErrorReasons.toStatus(ErrorReasons.error(
-                        ErrorReason.ERROR_REASON_SASL_AUTHENTICATION_FAILED, "wrong name or password for " + name));
-            }
-            return Asker.USER + name;
+            return Proof.of(user.orElseThrow(() -> wrongPassword(parts[0])));
         });
     }
 
-    private static CompletableFuture<String> refused(ErrorReason reason, String message, String hint) {
-        return CompletableFuture.failedFuture(ErrorReasons.toStatus(
-                ErrorReasons.error(reason, message, hint, Outcome.OUTCOME_NOT_APPLIED, Map.of())));
+    private static String decoded(String word) {
+        try {
+            return new String(Base64.getDecoder().decode(word), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException e) {
+            return "";
+        }
+    }
+
+    static StatusRuntimeException wrongPassword(String name) {
+        return refused("wrong name or password for " + Words.shortened(name), "");
+    }
+
+    private static StatusRuntimeException refused(String message, String hint) {
+        return status(ErrorReason.ERROR_REASON_SASL_AUTHENTICATION_FAILED, message, hint);
+    }
+
+    private static StatusRuntimeException status(ErrorReason reason, String message, String hint) {
+        return ErrorReasons.toStatus(ErrorReasons.error(reason, message, hint, Outcome.OUTCOME_NOT_APPLIED, Map.of()));
     }
 }

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
-import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +21,6 @@ public final class OwnerFile {
     /** In the data directory. */
     public static final String NAME = "owner";
 
-    private static final int TOKEN_BYTES = 32;
-
     private final String token;
 
     private OwnerFile(String token) {
@@ -32,9 +29,7 @@ public final class OwnerFile {
 
     /** With a word that nobody knows yet. */
     public static OwnerFile draw() {
-        byte[] random = new byte[TOKEN_BYTES];
-        new SecureRandom().nextBytes(random);
-        return new OwnerFile(HexFormat.of().formatHex(random));
+        return new OwnerFile(HexFormat.of().formatHex(Secrets.draw().bytes()));
     }
 
     /**

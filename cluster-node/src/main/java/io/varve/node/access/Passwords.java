@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.access;
 
+import io.varve.kafka.port.Origin;
 import io.varve.metadata.access.Asker;
 import io.varve.metadata.access.Hidden;
 import io.varve.metadata.access.ScramMechanism;
@@ -8,23 +9,20 @@ import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.UserImage;
 import io.varve.metadata.access.Verifier;
 import io.varve.transport.PasswordKeys;
-import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
-import java.security.SecureRandom;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Checks names and passwords. That takes milliseconds of a core by design, so it is done by two threads, whoever else works
@@ -35,23 +33,23 @@ public final class Passwords implements AutoCloseable {
 
     private static final int THREADS = 2;
     private static final int WAITING_MOST = 1_000;
+    private static final int WAITING_OF_AN_ADDRESS = 100;
     private static final int KNOWN_MOST = 10_000;
     private static final long KNOWN_NANOS = TimeUnit.MINUTES.toNanos(5);
     private static final long FAILURES_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int FAILURES_FREE = 5;
     private static final long SLOW_SECONDS = 1;
-    private static final int ITERATIONS = 4_096;
-    private static final String MAC = "HmacSHA256";
 
     private final Supplier<SecurityImage> image;
     private final AuditLog audit;
     private final LongSupplier nanos;
     private final ThreadPoolExecutor threads;
-    private final SecretKeySpec key;
+    private final Map<String, Integer> waiting = new ConcurrentHashMap<>(); // for a thread, by address
+
     private final Map<Hidden, Known> known = oldestFirst(); // guarded by this; by the code of name and password
     private final Map<Asker, Failures> failures = oldestFirst(); // guarded by this
 
-    private record Known(String name, long index, long untilNanos) {}
+    private record Known(UserImage user, long untilNanos) {}
 
     private record Failures(int count, long sinceNanos) {}
 
@@ -67,9 +65,6 @@ public final class Passwords implements AutoCloseable {
                     return thread;
                 });
         threads.allowCoreThreadTimeOut(true);
-        byte[] random = new byte[32];
-        new SecureRandom().nextBytes(random);
-        this.key = new SecretKeySpec(random, MAC);
     }
 
     private static <K, V> Map<K, V> oldestFirst() {
@@ -81,88 +76,126 @@ public final class Passwords implements AutoCloseable {
         };
     }
 
-    /** Whether this password was right lately, and has not been changed since. */
-    public boolean isKnown(String name, String password) {
+    /** The user if this password was right lately, and has not been changed since. */
+    private Optional<UserImage> known(String name, String password) {
         Hidden code = code(name, password);
-        long index = image.get().user(name).map(UserImage::index).orElse(-1L);
+        Known found;
         synchronized (this) {
-            Known found = known.get(code);
-            return found != null
-                    && found.name().equals(name)
-                    && found.index() == index
-                    && found.untilNanos() - nanos.getAsLong() > 0;
+            found = known.get(code);
         }
+        return image.get()
+                .user(name)
+                .filter(user ->
+                        found != null && user.equals(found.user()) && found.untilNanos() - nanos.getAsLong() > 0);
     }
 
-    /** Whether it is right. Completes on any thread, with {@link RejectedExecutionException} while too many ask. */
-    public CompletableFuture<Boolean> check(String name, String password, String host) {
-        if (isKnown(name, password)) {
-            return CompletableFuture.completedFuture(true);
+    /** The user if it is right. Completes on any thread, with {@link RejectedExecutionException} while too many ask. */
+    CompletableFuture<Optional<UserImage>> check(String name, String password, Origin from) {
+        Optional<UserImage> lately = known(name, password);
+        if (lately.isPresent()) {
+            return turn(name, from).thenApply(now -> lately);
         }
-        Asker who = new Asker(Asker.USER + name, host);
+        CompletableFuture<Optional<UserImage>> verdict;
         try {
-            CompletableFuture<Boolean> verdict = CompletableFuture.supplyAsync(() -> verify(name, password), threads);
-            return verdict.thenCompose(isRight -> {
-                if (isRight) {
-                    return CompletableFuture.completedFuture(true);
-                }
-                audit.loginFailed(who, "wrong name or password");
-                // Nobody can lock others out: the answer only takes longer.
-                return failedOften(who)
-                        ? CompletableFuture.supplyAsync(
-                                () -> false, CompletableFuture.delayedExecutor(SLOW_SECONDS, TimeUnit.SECONDS))
-                        : CompletableFuture.completedFuture(false);
-            });
-        } catch (RejectedExecutionException e) {
-            return CompletableFuture.failedFuture(e);
-        }
-    }
-
-    private boolean verify(String name, String password) {
-        Optional<UserImage> user = image.get().user(name);
-        Verifier verifier = user.flatMap(
-                        u -> u.verifier(ScramMechanism.SHA_512).or(() -> u.verifier(ScramMechanism.SHA_256)))
-                .orElseGet(() -> nobody(name));
-        PasswordKeys keys = PasswordKeys.of(
-                verifier.mechanism().digest(),
-                password.toCharArray(),
-                verifier.salt().bytes(),
-                verifier.iterations());
-        boolean isRight =
-                MessageDigest.isEqual(keys.stored(), verifier.storedKey().bytes()) && user.isPresent();
-        if (isRight) {
-            synchronized (this) {
-                known.put(code(name, password), new Known(name, user.get().index(), nanos.getAsLong() + KNOWN_NANOS));
+            if (waiting.merge(from.host(), 1, Integer::sum) > WAITING_OF_AN_ADDRESS) {
+                throw new RejectedExecutionException(from.host() + " leaves no room for others");
             }
+            verdict = CompletableFuture.supplyAsync(
+                    () -> known(name, password).or(() -> verify(name, password)), threads);
+        } catch (RejectedExecutionException e) {
+            verdict = CompletableFuture.failedFuture(e);
         }
-        return isRight;
+        return verdict.whenComplete((user, failure) ->
+                        waiting.computeIfPresent(from.host(), (host, count) -> count == 1 ? null : count - 1))
+                .thenCompose(user -> (user.isPresent() ? turn(name, from) : failed(name, from)).thenApply(now -> user));
     }
 
-    private Verifier nobody(String name) {
-        Hidden salt = Hidden.of(Arrays.copyOf(code(name, "").bytes(), 16));
-        return new Verifier(ScramMechanism.SHA_512, salt, ITERATIONS, Hidden.NONE, Hidden.NONE);
+    /** Notes it. Completes when the answer may go: nobody can lock others out, it only takes longer if they fail often. */
+    public CompletableFuture<Void> failed(String name, Origin from) {
+        Asker who = asker(name, from);
+        audit.loginFailed(who.principal(), from, "wrong name or password");
+        count(who);
+        return turn(name, from);
     }
 
-    private synchronized boolean failedOften(Asker who) {
+    private static Asker asker(String name, Origin from) {
+        return new Asker(Asker.USER + Words.shortened(name), from.host());
+    }
+
+    /** Right answers wait as long as wrong ones, or the wait would be the answer. */
+    synchronized CompletableFuture<Void> turn(String name, Origin from) {
+        Failures lately = failures.get(asker(name, from));
+        return lately != null
+                        && lately.count() > FAILURES_FREE
+                        && nanos.getAsLong() - lately.sinceNanos() <= FAILURES_NANOS
+                ? CompletableFuture.runAsync(
+                        () -> {}, CompletableFuture.delayedExecutor(SLOW_SECONDS, TimeUnit.SECONDS))
+                : CompletableFuture.completedFuture(null);
+    }
+
+    private Optional<UserImage> verify(String name, String password) {
+        ScramMechanism mechanism = strongest(name);
+        UserImage user = challenge(name, mechanism);
+        Verifier verifier = user.verifier(mechanism).orElseThrow();
+        if (!verifier(mechanism, password, verifier.salt(), verifier.iterations())
+                .storedKey()
+                .equals(verifier.storedKey())) {
+            return Optional.empty();
+        }
+        synchronized (this) {
+            known.put(code(name, password), new Known(user, nanos.getAsLong() + KNOWN_NANOS));
+        }
+        return Optional.of(user);
+    }
+
+    /** By which this name is asked for its password where the node has the choice. */
+    public ScramMechanism strongest(String name) {
+        return image.get()
+                .user(name)
+                .flatMap(user ->
+                        user.verifiers().stream().map(Verifier::mechanism).max(Comparator.naturalOrder()))
+                .orElse(ScramMechanism.SHA_512);
+    }
+
+    /** See {@link io.varve.kafka.port.Entrance#challenge}. */
+    public UserImage challenge(String name, ScramMechanism mechanism) {
+        SecurityImage now = image.get();
+        // Before the first mode there is no secret of the cluster, nor any rule that would hide its users.
+        String text = mechanism.word() + name;
+        Hidden salt = now.isDecided() ? Secrets.code(now.secret(), text) : Secrets.code(text);
+        Hidden hashOfNothing = Hidden.of(new byte[mechanism.keyLength()]);
+        return now.user(name)
+                .filter(user -> user.verifier(mechanism).isPresent())
+                .orElse(new UserImage(
+                        name,
+                        false,
+                        List.of(new Verifier(mechanism, salt, PasswordKeys.ITERATIONS, hashOfNothing, hashOfNothing)),
+                        0));
+    }
+
+    /** What is kept of a new password. */
+    public static List<Verifier> verifiers(String password) {
+        return Arrays.stream(ScramMechanism.values())
+                .map(mechanism -> verifier(mechanism, password, Secrets.draw(), PasswordKeys.ITERATIONS))
+                .toList();
+    }
+
+    private static Verifier verifier(ScramMechanism mechanism, String password, Hidden salt, int iterations) {
+        PasswordKeys keys = PasswordKeys.of(mechanism.digest(), password.toCharArray(), salt.bytes(), iterations);
+        return new Verifier(mechanism, salt, iterations, Hidden.of(keys.stored()), Hidden.of(keys.server()));
+    }
+
+    private synchronized void count(Asker who) {
         long now = nanos.getAsLong();
         Failures before = failures.remove(who);
         Failures after = before == null || now - before.sinceNanos() > FAILURES_NANOS
                 ? new Failures(1, now)
                 : new Failures(before.count() + 1, before.sinceNanos());
         failures.put(who, after);
-        return after.count() > FAILURES_FREE;
     }
 
-    private Hidden code(String name, String password) {
-        try {
-            Mac mac = Mac.getInstance(MAC);
-            mac.init(key);
-            mac.update(name.getBytes(StandardCharsets.UTF_8));
-            mac.update((byte) 0);
-            return Hidden.of(mac.doFinal(password.getBytes(StandardCharsets.UTF_8)));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java knows " + MAC, e);
-        }
+    private static Hidden code(String name, String password) {
+        return Secrets.code("\0" + name + "\0" + password);
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.varve.node.access;
 
 import io.varve.metadata.access.AccessMode;
+import io.varve.metadata.access.AccessRule;
 import io.varve.metadata.access.Asker;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
@@ -10,6 +11,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /** What was refused, or would have been: each question once, with its count. <i>Thread-safe.</i> */
@@ -20,15 +22,15 @@ public final class RefusalLog {
 
     private final AuditLog audit;
     private final LongSupplier clock;
-    private final Map<Question, Seen> all = new LinkedHashMap<>(); // guarded by this; the oldest first
+    private final Map<Asked, Seen> all = new LinkedHashMap<>(); // guarded by this; the oldest first
 
     /** @param clock milliseconds since 1970 */
-    public RefusalLog(AuditLog audit, LongSupplier clock) {
+    RefusalLog(AuditLog audit, LongSupplier clock) {
         this.audit = audit;
         this.clock = clock;
     }
 
-    private record Question(String principal, Operation operation, Resource resource, String name) {}
+    private record Asked(String principal, Question question) {}
 
     private static final class Seen {
         private String host = "";
@@ -42,18 +44,18 @@ public final class RefusalLog {
     public record Refusal(
             Asker who, Operation operation, Resource resource, String name, long count, long lastMillis) {}
 
-    void note(Asker who, Operation operation, Resource resource, String name, AccessMode mode) {
+    void note(Rights by, Question question, Optional<AccessRule> rule, AccessMode mode) {
         long now = clock.getAsLong();
         long untold;
         synchronized (this) {
-            Question question = new Question(who.principal(), operation, resource, name);
-            Seen seen = all.remove(question);
+            Asked asked = new Asked(by.who().principal(), question);
+            Seen seen = all.remove(asked);
             seen = seen == null ? new Seen() : seen;
-            all.put(question, seen);
+            all.put(asked, seen);
             if (all.size() > MOST) {
                 all.remove(all.keySet().iterator().next());
             }
-            seen.host = who.host();
+            seen.host = by.who().host();
             seen.count++;
             seen.untold++;
             seen.lastMillis = now;
@@ -64,7 +66,7 @@ public final class RefusalLog {
             untold = seen.untold;
             seen.untold = 0;
         }
-        audit.refused(who, operation, resource, name, untold, mode == AccessMode.ENFORCE);
+        audit.refused(by, question, rule, untold, mode == AccessMode.ENFORCE);
     }
 
     /** The latest first. */
@@ -72,9 +74,9 @@ public final class RefusalLog {
         List<Refusal> found = new ArrayList<>();
         all.forEach((q, seen) -> found.add(new Refusal(
                 new Asker(q.principal(), seen.host),
-                q.operation(),
-                q.resource(),
-                q.name(),
+                q.question().operation(),
+                q.question().resource(),
+                q.question().name(),
                 seen.count,
                 seen.lastMillis)));
         found.sort(Comparator.comparingLong(Refusal::lastMillis).reversed());

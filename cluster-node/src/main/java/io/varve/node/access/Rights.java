@@ -2,19 +2,24 @@
 package io.varve.node.access;
 
 import io.grpc.Context;
+import io.varve.group.Caller;
 import io.varve.kafka.port.Entrance.Permissions;
+import io.varve.kafka.port.Origin;
 import io.varve.metadata.access.AccessRules;
 import io.varve.metadata.access.Asker;
+import io.varve.metadata.command.MetadataCommand;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.Resource;
+import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** What one caller may do. <i>Thread-safe.</i> */
@@ -24,18 +29,42 @@ public final class Rights implements Permissions {
     public static final Context.Key<Rights> KEY = Context.key("varve-rights");
 
     /** Those of the node itself. */
-    public static final Rights ALL = new Rights(null, new Asker(Asker.CLUSTER, ""));
+    public static final Rights ALL = judged(new Asker(Asker.CLUSTER, ""));
 
     private final @Nullable AccessControl control; // null: everything
     private final Asker who;
 
-    private Rights(@Nullable AccessControl control, Asker who) {
+    private final Proof proof;
+    private final Origin from;
+    private final String call;
+    private volatile boolean isTaken; // volatile: a handler may answer on another thread
+
+    private Rights(@Nullable AccessControl control, Proof proof, Origin from, String call) {
         this.control = control;
-        this.who = who;
+        this.who = new Asker(proof.principal(), from.host());
+        this.proof = proof;
+        this.from = from;
+        this.call = call;
     }
 
-    public static Rights of(AccessControl control, Asker who) {
-        return new Rights(control, who);
+    public static Rights of(AccessControl control, Proof proof, Origin from) {
+        return new Rights(control, proof, from, "");
+    }
+
+    /** All, in the name of somebody whose request was judged before. */
+    public static Rights judged(Asker who) {
+        return new Rights(null, Proof.of(who.principal()), new Origin("", who.host()), "");
+    }
+
+    @Override
+    public Rights during(String name) {
+        return new Rights(control, proof, from, name);
+    }
+
+    /** The command with the name of whoever's call this thread handles, if it has none. */
+    public static MetadataCommand signed(MetadataCommand command) {
+        Rights rights = KEY.get();
+        return rights == null || !command.principal().isEmpty() ? command : command.by(rights.who.principal());
     }
 
     /** Of the call being handled on this thread. */
@@ -44,7 +73,41 @@ public final class Rights implements Permissions {
         if (rights == null) {
             throw new IllegalStateException("this thread handles no call whose caller is known");
         }
+        rights.isTaken = true;
         return rights;
+    }
+
+    /** Whether a handler has asked for them. */
+    public boolean isTaken() {
+        return isTaken;
+    }
+
+    Origin from() {
+        return from;
+    }
+
+    String call() {
+        return call;
+    }
+
+    @Override
+    public int produced(long bytes) {
+        return control == null ? 0 : control.produced(who.principal(), bytes);
+    }
+
+    @Override
+    public int consumed(long bytes) {
+        return control == null ? 0 : control.consumed(who.principal(), bytes);
+    }
+
+    @Override
+    public Runnable watch(Consumer<String> end) {
+        return control == null ? () -> {} : control.calls().watch(proof, end);
+    }
+
+    /** As groups know them. */
+    public Caller asCaller(String clientId, InetAddress address) {
+        return new Caller(clientId, address, who.principal(), this::getsByPattern);
     }
 
     @Override
@@ -67,17 +130,12 @@ public final class Rights implements Permissions {
 
     @Override
     public boolean may(Operation operation, Resource resource, String name) {
-        return control == null || control.passes(who, operation, resource, name);
+        return control == null || control.passes(this, operation, resource, name);
     }
 
     @Override
     public boolean sees(Operation operation, Resource resource, String name) {
         return control == null || control.sees(who, operation, resource, name);
-    }
-
-    /** Whether an answer about everything tells them of this topic. */
-    public boolean seesTopic(String name) {
-        return sees(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name);
     }
 
     /** Whether an answer about everything tells them of this group. */
@@ -126,16 +184,16 @@ public final class Rights implements Permissions {
 
     private Error error(Operation operation, Resource resource, String name) {
         String subject = resource == Resource.RESOURCE_CLUSTER ? "the cluster" : Words.of(resource) + " " + name;
+        String thing = resource == Resource.RESOURCE_CLUSTER ? "cluster" : Words.of(resource) + ":" + name;
         String user = who.principal().startsWith(Asker.USER)
                 ? who.principal().substring(Asker.USER.length())
                 : who.principal();
         return ErrorReasons.error(
                 reason(resource),
                 who.principal() + " may not " + Words.of(operation) + " " + subject,
-                "varve acl allow " + user + " " + Words.of(operation) + " "
-                        + (resource == Resource.RESOURCE_CLUSTER ? "cluster" : Words.of(resource) + ":" + name),
+                "varve acl allow " + user + " " + Words.of(operation) + " " + thing,
                 Outcome.OUTCOME_NOT_APPLIED,
-                Map.of());
+                Map.of("principal", who.principal(), "operation", Words.of(operation), "resource", thing));
     }
 
     private static ErrorReason reason(Resource resource) {

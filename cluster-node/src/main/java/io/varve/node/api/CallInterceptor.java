@@ -4,7 +4,6 @@ package io.varve.node.api;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Deadline;
-import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -16,10 +15,12 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
+import io.varve.kafka.port.Origin;
 import io.varve.metadata.access.Asker;
 import io.varve.node.access.AccessControl;
 import io.varve.node.access.Authenticator;
 import io.varve.node.access.LateListener;
+import io.varve.node.access.Proof;
 import io.varve.node.access.Rights;
 import io.varve.node.api.MethodAuthorizations.Need;
 import io.varve.node.config.ListenerConfig;
@@ -30,7 +31,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Every public call passes here: it is found out who calls, the call gets its {@link RequestContext}, is checked against what its method
@@ -53,8 +54,9 @@ public final class CallInterceptor implements ServerInterceptor {
      * Who is let in, and to what.
      *
      * @param authenticator finds out who calls
+     * @param unchecked counts calls whose handler was to ask for the rights, and did not
      */
-    public record Gate(Authenticator authenticator, AccessControl control) {}
+    public record Gate(Authenticator authenticator, AccessControl control, LongAdder unchecked) {}
 
     /** Throws IllegalStateException if a method of these services declares no authorization. */
     public CallInterceptor(
@@ -77,11 +79,16 @@ public final class CallInterceptor implements ServerInterceptor {
         boolean isLocal = from.isLoopbackAddress()
                 || (call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR) instanceof InetSocketAddress here
                         && from.equals(here.getAddress()));
-        boolean mustLogIn = listener.mustLogIn() && !need.get().isOpen();
-        CompletableFuture<String> principal = gate.authenticator()
-                .principal(
-                        headers.get(AUTHORIZATION),
-                        new Authenticator.Way(from, isLocal, listener.tls() || isLocal, mustLogIn));
+        CompletableFuture<Proof> principal = need.get().isOpen()
+                ? CompletableFuture.completedFuture(Proof.of(Asker.ANONYMOUS))
+                : gate.authenticator()
+                        .prove(
+                                headers.get(AUTHORIZATION),
+                                new Authenticator.Way(
+                                        origin(call),
+                                        isLocal,
+                                        call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION),
+                                        listener.mustLogIn()));
         Context context = Context.current();
         if (principal.isDone()) {
             return begin(call, headers, next, context, need.get(), principal);
@@ -103,12 +110,14 @@ public final class CallInterceptor implements ServerInterceptor {
             ServerCallHandler<ReqT, RespT> next,
             Context context,
             Need need,
-            CompletableFuture<String> principal) {
+            CompletableFuture<Proof> principal) {
         Rights rights;
+        Runnable uncount;
         try {
-            rights = Rights.of(
-                    gate.control(), new Asker(principal.join(), address(call).getHostAddress()));
+            rights = Rights.of(gate.control(), principal.join(), origin(call))
+                    .during(String.valueOf(call.getMethodDescriptor().getBareMethodName()));
             need.checkCall(rights);
+            uncount = gate.control().calls().count(rights.who().principal());
         } catch (RuntimeException refusal) {
             close(call, ApiErrors.toStatus(refusal));
             return new Listener<>() {};
@@ -121,15 +130,25 @@ public final class CallInterceptor implements ServerInterceptor {
                 deadline == null
                         ? Deadline.after(RequestContext.DEFAULT_DEADLINE.toNanos(), TimeUnit.NANOSECONDS)
                         : deadline);
-        ObservedCall<ReqT, RespT> observed = new ObservedCall<>(call, observer);
-        return new Guard<>(
-                Contexts.interceptCall(
-                        context.withValues(RequestContext.KEY, request, Rights.KEY, rights), observed, headers, next),
-                observed,
-                message -> need.checkRequest(message, rights));
+        AdmittedCall<ReqT, RespT> admitted =
+                new AdmittedCall<>(new ObservedCall<>(call, observer), need, rights, gate.unchecked());
+        // The context ends with the call, however that ends.
+        Runnable unwatch = admitted.watch();
+        context.addListener(
+                ended -> {
+                    uncount.run();
+                    unwatch.run();
+                },
+                Runnable::run);
+        return admitted.guarding(Contexts.interceptCall(
+                context.withValues(RequestContext.KEY, request, Rights.KEY, rights), admitted, headers, next));
     }
 
-    private static void close(ServerCall<?, ?> call, StatusRuntimeException why) {
+    private Origin origin(ServerCall<?, ?> call) {
+        return new Origin(listener.name(), address(call).getHostAddress());
+    }
+
+    static void close(ServerCall<?, ?> call, StatusRuntimeException why) {
         Metadata trailers = why.getTrailers();
         call.close(why.getStatus(), trailers == null ? new Metadata() : trailers);
     }
@@ -139,56 +158,5 @@ public final class CallInterceptor implements ServerInterceptor {
         return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress from
                 ? from.getAddress()
                 : InetAddress.getLoopbackAddress();
-    }
-
-    /** Turns what escapes a handler into an answer. */
-    private static final class Guard<ReqT> extends SimpleForwardingServerCallListener<ReqT> {
-
-        private final ObservedCall<ReqT, ?> call;
-        private final Consumer<ReqT> check;
-
-        /** @param check throws for a request that the caller may not make */
-        Guard(Listener<ReqT> delegate, ObservedCall<ReqT, ?> call, Consumer<ReqT> check) {
-            super(delegate);
-            this.call = call;
-            this.check = check;
-        }
-
-        @Override
-        public void onCancel() {
-            call.end(Status.CANCELLED);
-            super.onCancel();
-        }
-
-        @Override
-        public void onMessage(ReqT message) {
-            call.received(message);
-            run(() -> {
-                check.accept(message);
-                super.onMessage(message);
-            });
-        }
-
-        @Override
-        public void onHalfClose() {
-            run(super::onHalfClose);
-        }
-
-        @Override
-        public void onReady() {
-            run(super::onReady);
-        }
-
-        private void run(Runnable handler) {
-            try {
-                handler.run();
-            } catch (RuntimeException e) {
-                try {
-                    close(call, ApiErrors.toStatus(e));
-                } catch (IllegalStateException alreadyClosed) {
-                    // The handler answered before it failed; the failure is in the log.
-                }
-            }
-        }
     }
 }

@@ -25,9 +25,11 @@ import io.varve.proto.v1.ListNodesRequest;
 import io.varve.proto.v1.ListNodesResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.ListPartitionsResponse;
+import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.RaiseFeatureLevelRequest;
 import io.varve.proto.v1.RaiseFeatureLevelResponse;
+import io.varve.proto.v1.Resource;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -109,11 +111,13 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
         }
         CompletableFuture<ExplainResponse> answer;
         if (!request.getTopic().isEmpty()) {
+            Rights.current().require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, request.getTopic());
             answer = explanations.ofTopic(
                     now,
                     request.getTopic(),
                     request.hasPartition() ? OptionalInt.of(request.getPartition()) : OptionalInt.empty());
         } else if (!request.getGroup().isEmpty()) {
+            Rights.current().require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_GROUP, request.getGroup());
             answer = groups.apply(request.getGroup()).thenApply(GroupExplanations::of);
         } else if (request.getNodeId() != 0) {
             answer = health().thenApply(health -> Explanations.ofNode(now, request.getNodeId(), health));

@@ -5,6 +5,7 @@ import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.stub.StreamObserver;
 import io.varve.kafka.port.Administration;
+import io.varve.kafka.port.Entrance;
 import io.varve.kafka.wire.Refusal;
 import io.varve.node.access.Rights;
 import io.varve.proto.ErrorReasons;
@@ -43,12 +44,23 @@ public final class KafkaAdministration implements Administration {
     private final ServiceSet services;
     private final Supplier<NodeDisk> disk;
     private final Executor calls;
+    private final Rights rights;
 
     /** @param calls where services are asked: they may wait */
     public KafkaAdministration(ServiceSet services, Supplier<NodeDisk> disk, Executor calls) {
+        this(services, disk, calls, Rights.ALL);
+    }
+
+    private KafkaAdministration(ServiceSet services, Supplier<NodeDisk> disk, Executor calls, Rights rights) {
+        this.rights = rights;
         this.services = services;
         this.disk = disk;
         this.calls = calls;
+    }
+
+    @Override
+    public Administration by(Entrance.Permissions who) {
+        return new KafkaAdministration(services, disk, calls, Rights.judged(who.who()));
     }
 
     @Override
@@ -104,7 +116,7 @@ public final class KafkaAdministration implements Administration {
     private <Q, A> CompletableFuture<A> ask(BiConsumer<Q, StreamObserver<A>> service, Q request) {
         Answer<A> answer = new Answer<>(new CompletableFuture<>());
         calls.execute(() -> Context.ROOT
-                .withValues(RequestContext.KEY, context(), Rights.KEY, Rights.ALL)
+                .withValues(RequestContext.KEY, context(), Rights.KEY, rights)
                 .run(() -> {
                     try {
                         service.accept(request, answer);

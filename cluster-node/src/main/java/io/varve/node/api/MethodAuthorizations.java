@@ -34,6 +34,10 @@ final class MethodAuthorizations {
     /** What one method asks. <i>Immutable.</i> */
     record Need(Authorization authorization, NamedThings names) {
 
+        boolean isLeftToHandler() {
+            return authorization.getScope() == Scope.SCOPE_EACH;
+        }
+
         boolean isOpen() {
             return authorization.getScope() == Scope.SCOPE_OPEN;
         }

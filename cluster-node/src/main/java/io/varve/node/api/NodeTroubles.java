@@ -12,7 +12,10 @@ import java.util.Set;
 /** What is wrong inside of nodes that serve all the same, from each node's own health into the cluster's. Stateless. */
 public final class NodeTroubles {
 
+    public static final String NO_RULES = "security is on, but whoever is let in may do everything";
+
     private static final long UNKNOWN = -1;
+    private static final String EXPIRING = "CERTIFICATE_EXPIRING";
     private static final String UNPROTECTED = "UNPROTECTED";
     /** The cluster's health tells these in its own words. */
     private static final Set<String> TOLD_ELSEWHERE = Set.of("DISK_FULL", "DISK_NEARLY_FULL", "QUORUM_UNAVAILABLE");
@@ -29,21 +32,30 @@ public final class NodeTroubles {
                         .setMessage("node %d: %s".formatted(nodeId, warning.message()))
                         .setSinceMs(UNKNOWN)
                         .setNextStep(
-                                warning.reason().equals("DISK_LOST")
-                                        ? "`varve quorum replace " + nodeId + "`"
-                                        : "see the log of node " + nodeId)
+                                switch (warning.reason()) {
+                                    case "DISK_LOST" -> "`varve quorum replace " + nodeId + "`";
+                                    case "CERTIFICATE_PROBLEM", EXPIRING -> "`varve cert status`";
+                                    default -> "see the log of node " + nodeId;
+                                })
                         .build())
                 .toList();
     }
 
-    /** Whoever reaches this listener may do everything: what its operator may want, but is to know. */
-    public static ClusterProblem unprotected(int nodeId, String listener) {
+    /** Whoever reaches this port may do everything: what its operator may want, but is to know. */
+    public static ClusterProblem unprotected(int nodeId, String port) {
         return ClusterProblem.newBuilder()
                 .setReason(UNPROTECTED)
                 .setSubject("broker=" + nodeId)
-                .setMessage("node %d: whoever reaches its listener %s may do everything".formatted(nodeId, listener))
+                .setMessage("node %d: whoever reaches its %s may do everything".formatted(nodeId, port))
                 .setSinceMs(UNKNOWN)
-                .setNextStep("keep strangers off its port, or make users and rules: docs/security.md")
+                .setNextStep("listen on loopback only, or set security: on (docs/security.md)")
+                .build();
+    }
+
+    public static ClusterProblem withoutRules(int nodeId) {
+        return unprotected(nodeId, "").toBuilder()
+                .setMessage("node " + nodeId + ": " + NO_RULES)
+                .setNextStep("`varve acl mode enforce`")
                 .build();
     }
 
@@ -51,7 +63,7 @@ public final class NodeTroubles {
         var all = health.toBuilder();
         for (InspectDiskResponse node : nodes) {
             for (ClusterProblem told : node.getProblemsList()) {
-                if (told.getReason().equals(UNPROTECTED)) {
+                if (told.getReason().equals(UNPROTECTED) || told.getReason().equals(EXPIRING)) {
                     all.addNotices(told);
                 } else {
                     all.addProblems(told).setHealthy(false);

@@ -6,10 +6,13 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.node.peer.PeerChannels;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 
 /** One question to another node over its peer port. <i>Thread-safe.</i> */
@@ -22,6 +25,18 @@ final class PeerQuestions {
     PeerQuestions(PeerChannels channels, Duration patience) {
         this.channels = channels;
         this.patience = patience;
+    }
+
+    /** The answers of the other nodes that are alive and give one, by node. Never fails. */
+    <Q, R> CompletableFuture<Map<Integer, R>> askOthers(
+            MetadataImage image, int self, MethodDescriptor<Q, R> method, Q question) {
+        Map<Integer, R> answers = new ConcurrentSkipListMap<>();
+        return CompletableFuture.allOf(image.brokers().values().stream()
+                        .filter(broker -> broker.id() != self && !broker.fenced())
+                        .map(broker -> ask(broker.id(), method, question)
+                                .thenAccept(answer -> answers.put(broker.id(), answer)))
+                        .toArray(CompletableFuture<?>[]::new))
+                .handle((done, silent) -> answers);
     }
 
     <Q, R> CompletableFuture<R> ask(int node, MethodDescriptor<Q, R> method, Q question) {

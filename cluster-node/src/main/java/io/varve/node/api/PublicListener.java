@@ -10,14 +10,12 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.varve.node.config.ListenerConfig;
-import io.varve.transport.ServerCertificate;
+import io.varve.transport.ListenerSocket;
 import io.varve.transport.ServerFactory;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One way in for clients: the public services, gRPC health by service name, and reflection, behind the interceptor
@@ -40,16 +38,14 @@ public final class PublicListener implements ClientListener {
      *
      * @param listener its name decides about the addresses in metadata answers
      * @param gate who is let in, and to what
-     * @param certificate that it shows; null for no TLS
      * @throws IOException if the address cannot be bound
      */
     public static PublicListener start(
             ListenerConfig listener,
-            InetSocketAddress address,
+            ListenerSocket socket,
             ServiceSet services,
             CallInterceptor.Gate gate,
             ServerFactory factory,
-            @Nullable ServerCertificate certificate,
             CallObserver observer)
             throws IOException {
         List<ServerServiceDefinition> own = services.definitions();
@@ -62,11 +58,10 @@ public final class PublicListener implements ClientListener {
         List<ServerServiceDefinition> all = new ArrayList<>(own);
         all.addAll(standard(health));
         Server server = factory.create(
-                address,
+                socket,
                 all.stream()
                         .map(service -> ServerInterceptors.intercept(service, interceptor))
-                        .toList(),
-                certificate);
+                        .toList());
         server.start();
         own.forEach(service -> health.setStatus(service.getServiceDescriptor().getName(), ServingStatus.SERVING));
         return new PublicListener(server, health);

@@ -2,7 +2,6 @@
 package io.varve.node.api;
 
 import io.grpc.stub.StreamObserver;
-import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.node.access.RefusalLog;
 import io.varve.node.peer.PeerChannels;
@@ -11,7 +10,6 @@ import io.varve.proto.internal.v1.ReadRefusalsResponse;
 import io.varve.proto.internal.v1.RefusalServiceGrpc;
 import io.varve.proto.v1.Refusal;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,22 +56,15 @@ public final class Refusals extends RefusalServiceGrpc.RefusalServiceImplBase {
 
     /** Of all nodes that answer, the latest first; the same question counts as one. Never fails. */
     CompletableFuture<List<Refusal>> all() {
-        List<CompletableFuture<List<Refusal>>> asked = new ArrayList<>();
-        for (BrokerImage broker : image.get().brokers().values()) {
-            if (broker.id() != nodeId && !broker.fenced()) {
-                asked.add(peers.ask(
-                                broker.id(),
-                                RefusalServiceGrpc.getReadRefusalsMethod(),
-                                ReadRefusalsRequest.getDefaultInstance())
-                        .thenApply(ReadRefusalsResponse::getRefusalsList)
-                        .exceptionally(silent -> List.of()));
-            }
-        }
-        return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> {
+        return peers.askOthers(
+                        image.get(),
+                        nodeId,
+                        RefusalServiceGrpc.getReadRefusalsMethod(),
+                        ReadRefusalsRequest.getDefaultInstance())
+                .thenApply(others -> {
                     Map<Refusal, Refusal> merged = new LinkedHashMap<>();
                     own().forEach(r -> merge(merged, r));
-                    asked.forEach(answer -> answer.join().forEach(r -> merge(merged, r)));
+                    others.values().forEach(answer -> answer.getRefusalsList().forEach(r -> merge(merged, r)));
                     return merged.values().stream()
                             .sorted(Comparator.comparingLong(Refusal::getLastMs).reversed())
                             .toList();

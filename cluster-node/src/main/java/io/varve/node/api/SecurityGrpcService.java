@@ -10,17 +10,23 @@ import io.varve.metadata.access.UserImage;
 import io.varve.metadata.command.CommandBody.ChangeRules;
 import io.varve.metadata.command.CommandBody.DeleteUser;
 import io.varve.metadata.command.CommandBody.OfSecurity;
+import io.varve.metadata.command.CommandBody.RevokeCertificate;
 import io.varve.metadata.command.CommandBody.SetAccessMode;
+import io.varve.metadata.command.CommandBody.SetQuota;
 import io.varve.metadata.command.CommandBody.SetUser;
 import io.varve.node.access.AccessControl;
-import io.varve.node.access.AuditLog;
 import io.varve.node.access.Rights;
+import io.varve.node.access.Secrets;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ChangeRulesRequest;
 import io.varve.proto.v1.ChangeRulesResponse;
 import io.varve.proto.v1.DeleteUserRequest;
 import io.varve.proto.v1.DeleteUserResponse;
+import io.varve.proto.v1.DescribeCertificatesRequest;
+import io.varve.proto.v1.DescribeCertificatesResponse;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.ListQuotasRequest;
+import io.varve.proto.v1.ListQuotasResponse;
 import io.varve.proto.v1.ListRefusalsRequest;
 import io.varve.proto.v1.ListRefusalsResponse;
 import io.varve.proto.v1.ListRulesRequest;
@@ -29,9 +35,13 @@ import io.varve.proto.v1.ListUsersRequest;
 import io.varve.proto.v1.ListUsersResponse;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.RevokeCertificateRequest;
+import io.varve.proto.v1.RevokeCertificateResponse;
 import io.varve.proto.v1.SecurityServiceGrpc;
 import io.varve.proto.v1.SetAccessModeRequest;
 import io.varve.proto.v1.SetAccessModeResponse;
+import io.varve.proto.v1.SetQuotaRequest;
+import io.varve.proto.v1.SetQuotaResponse;
 import io.varve.proto.v1.SetUserRequest;
 import io.varve.proto.v1.SetUserResponse;
 import io.varve.proto.v1.TestAccessRequest;
@@ -40,6 +50,7 @@ import io.varve.proto.v1.UserListing;
 import io.varve.proto.v1.WhoAmIRequest;
 import io.varve.proto.v1.WhoAmIResponse;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /** Users and rules: asks the controller for changes, answers questions from the image. <i>Thread-safe.</i> */
@@ -48,13 +59,14 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
     private final Controller controller;
     private final AccessControl control;
     private final Refusals refusals;
-    private final AuditLog audit;
+    private final NodeCertificates certificates;
 
-    public SecurityGrpcService(Controller controller, AccessControl control, Refusals refusals, AuditLog audit) {
+    public SecurityGrpcService(
+            Controller controller, AccessControl control, Refusals refusals, NodeCertificates certificates) {
         this.controller = controller;
         this.control = control;
         this.refusals = refusals;
-        this.audit = audit;
+        this.certificates = certificates;
     }
 
     private SecurityImage image() {
@@ -108,14 +120,14 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
         String what = "user " + request.getName()
                 + (request.hasSuperUser() ? (request.getSuperUser() ? ", super" : ", not super") : "")
                 + (request.getVerifiersCount() > 0 ? ", new password" : "");
-        change("SetUser", what, change, SetUserResponse.getDefaultInstance(), observer);
+        change(what, change, SetUserResponse.getDefaultInstance(), observer);
     }
 
     @Override
     public void deleteUser(DeleteUserRequest request, StreamObserver<DeleteUserResponse> observer) {
         var change = new DeleteUser(request.getName(), request.getKeepRules());
         String what = "user " + request.getName() + (request.getKeepRules() ? ", rules stay" : "");
-        change("DeleteUser", what, change, DeleteUserResponse.getDefaultInstance(), observer);
+        change(what, change, DeleteUserResponse.getDefaultInstance(), observer);
     }
 
     @Override
@@ -138,20 +150,20 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
                     ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_REQUEST, "no rule is to come or to go"));
         }
         String what = "added " + change.added() + ", removed " + change.removed();
-        change("ChangeRules", what, change, ChangeRulesResponse.getDefaultInstance(), observer);
+        change(what, change, ChangeRulesResponse.getDefaultInstance(), observer);
     }
 
     @Override
     public void setAccessMode(SetAccessModeRequest request, StreamObserver<SetAccessModeResponse> observer) {
-        var change = new SetAccessMode(SecurityMessages.mode(request.getMode()));
-        change("SetAccessMode", change.mode().name(), change, SetAccessModeResponse.getDefaultInstance(), observer);
+        var change = new SetAccessMode(SecurityMessages.mode(request.getMode()), Secrets.draw(), false);
+        change(change.mode().name(), change, SetAccessModeResponse.getDefaultInstance(), observer);
     }
 
-    private <T> void change(String call, String what, OfSecurity body, T done, StreamObserver<T> observer) {
-        Asker who = Rights.current().who();
+    private <T> void change(String what, OfSecurity body, T done, StreamObserver<T> observer) {
+        Rights by = Rights.current();
         Replies.send(
-                controller.change(who.principal(), body).thenApply(none -> {
-                    audit.changed(who, call, what);
+                controller.change(by.who().principal(), body).thenApply(none -> {
+                    control.audit().changed(by, what);
                     return done;
                 }),
                 observer);
@@ -161,7 +173,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
     public void testAccess(TestAccessRequest request, StreamObserver<TestAccessResponse> observer) {
         AccessRules.Decision decision = control.rules()
                 .decide(
-                        new Asker(request.getPrincipal(), request.getHost()),
+                        new Asker(request.getPrincipal(), SecurityMessages.host(request.getHost())),
                         request.getOperation(),
                         request.getResource(),
                         request.getName());
@@ -178,6 +190,48 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
                         .thenApply(all -> ListRefusalsResponse.newBuilder()
                                 .addAllRefusals(all)
                                 .build()),
+                observer);
+    }
+
+    @Override
+    public void listQuotas(ListQuotasRequest request, StreamObserver<ListQuotasResponse> observer) {
+        var response = ListQuotasResponse.newBuilder();
+        image().quotas()
+                .forEach((principal, quota) -> response.addQuotasBuilder()
+                        .setPrincipal(principal)
+                        .setProduceBytesPerSecond(quota.produce())
+                        .setConsumeBytesPerSecond(quota.consume()));
+        observer.onNext(response.build());
+        observer.onCompleted();
+    }
+
+    @Override
+    public void setQuota(SetQuotaRequest request, StreamObserver<SetQuotaResponse> observer) {
+        var quota = request.getQuota();
+        var change = new SetQuota(
+                quota.getPrincipal(),
+                quota.hasProduceBytesPerSecond()
+                        ? OptionalLong.of(quota.getProduceBytesPerSecond())
+                        : OptionalLong.empty(),
+                quota.hasConsumeBytesPerSecond()
+                        ? OptionalLong.of(quota.getConsumeBytesPerSecond())
+                        : OptionalLong.empty());
+        change(change.toString(), change, SetQuotaResponse.getDefaultInstance(), observer);
+    }
+
+    @Override
+    public void describeCertificates(
+            DescribeCertificatesRequest request, StreamObserver<DescribeCertificatesResponse> observer) {
+        Replies.send(certificates.all(), observer);
+    }
+
+    @Override
+    public void revokeCertificate(
+            RevokeCertificateRequest request, StreamObserver<RevokeCertificateResponse> observer) {
+        change(
+                "certificate " + request.getSerial(),
+                new RevokeCertificate(request.getSerial()),
+                RevokeCertificateResponse.getDefaultInstance(),
                 observer);
     }
 }

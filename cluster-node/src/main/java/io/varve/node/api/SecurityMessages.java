@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.api;
 
+import io.netty.util.NetUtil;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AccessRule;
 import io.varve.metadata.access.Hidden;
@@ -9,6 +10,7 @@ import io.varve.metadata.access.Verifier;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.PasswordVerifier;
+import java.net.InetAddress;
 
 /** Users and rules as the public API has them. What cannot be one ends the call. */
 final class SecurityMessages {
@@ -62,11 +64,17 @@ final class SecurityMessages {
     static AccessRule rule(io.varve.proto.v1.AccessRule r) {
         return new AccessRule(
                 r.getPrincipal(),
-                r.getHost().isEmpty() ? AccessRule.ANY : r.getHost(),
+                r.getHost().isEmpty() ? AccessRule.ANY : host(r.getHost()),
                 r.getResource(),
                 r.getName(),
                 r.getIsPrefix(),
                 r.getOperation(),
                 r.getAllows());
+    }
+
+    /** An address as those of callers are written. */
+    static String host(String text) {
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(text.strip());
+        return address == null ? text : address.getHostAddress();
     }
 }

@@ -3,6 +3,7 @@ package io.varve.node.api;
 
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
+import io.varve.node.access.LoginGrpcService;
 import io.varve.node.data.ConsumeGrpcService;
 import io.varve.node.data.ProduceGrpcService;
 import io.varve.node.data.RecordGrpcService;
@@ -26,7 +27,8 @@ public record ServiceSet(
             ClusterGrpcService cluster,
             PlacementGrpcService placement,
             QuorumGrpcService quorum,
-            SecurityGrpcService security) {}
+            SecurityGrpcService security,
+            LoginGrpcService logins) {}
 
     List<ServerServiceDefinition> definitions() {
         return Stream.<BindableService>of(
@@ -36,6 +38,7 @@ public record ServiceSet(
                         operators.placement(),
                         operators.quorum(),
                         operators.security(),
+                        operators.logins(),
                         metadata,
                         produce,
                         consume,

@@ -5,110 +5,229 @@ import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.ListenerConfig;
-import io.varve.node.config.NetworkConfig;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.config.SecurityConfig;
+import io.varve.node.http.NodeHealth;
+import io.varve.proto.v1.NodeCertificate;
+import io.varve.transport.CertificateNames;
+import io.varve.transport.ClientCertificates;
 import io.varve.transport.PeerTls;
+import io.varve.transport.Revocations;
 import io.varve.transport.ServerCertificate;
 import io.varve.transport.TlsFileException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
-/** What this node shows to clients and to other nodes, where there is TLS; files that are replaced count without a restart. */
+/** What this node shows and believes, where there is TLS; files that are replaced count without a restart. */
 final class CertificateStep implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateStep.class);
+    private static final String COMPONENT = "certificate";
     private static final Duration LOOK = Duration.ofSeconds(10);
     private static final Duration WARN_AHEAD = Duration.ofDays(30);
-    private static final Duration WARN_AGAIN = Duration.ofDays(1);
     private static final long STOP_SECONDS = 10;
 
     private final NodeConfig config;
-    private final NetworkConfig network;
+    private final SecurityConfig security;
+    private final NodeHealth health;
     private final SteadyTimer timer; // of its own: the files may be on a disk that hangs
-    private @Nullable ServerCertificate forClients;
+    private final Map<Path, ServerCertificate> forClients = new LinkedHashMap<>(); // by directory; filled at the start
+    private final ClientCertificates ofClients;
     private @Nullable PeerTls forPeers;
-    private Instant nextWarning = Instant.MIN;
+    private volatile String problem = ""; // volatile: found by the timer, told to whoever asks
 
-    CertificateStep(NodeConfig config, TaskWatch tasks) {
+    CertificateStep(NodeConfig config, NodeHealth health, TaskWatch tasks) {
         this.config = config;
-        this.network = config.network();
+        this.security = config.network().security();
+        this.health = health;
+        this.ofClients = new ClientCertificates(security.tlsDirectory());
         this.timer = new SteadyTimer("certificates", tasks);
     }
 
     @Override
     public String name() {
-        return "certificate";
+        return COMPONENT;
     }
 
     @Override
     public void start() throws StartFailure {
+        Map<Path, Set<String>> shown = hostsForClients();
         try {
             forPeers = PeerTls.open(
-                    network.peerTls(), network.tlsDirectory(), config.identity().id(), hosts());
-            if (network.listeners().stream().anyMatch(ListenerConfig::tls)) {
-                forClients = ServerCertificate.read(network.tlsDirectory());
+                    security.peerTls(),
+                    security.tlsDirectory(),
+                    config.identity().id(),
+                    hostsForPeers());
+            for (var one : shown.entrySet()) {
+                forClients.put(one.getKey(), ServerCertificate.read(one.getKey(), one.getValue()));
             }
         } catch (TlsFileException e) {
-            throw new StartFailure(Reason.CERTIFICATE_UNUSABLE, String.valueOf(e.getMessage()), e.hint(), e);
+            throw new StartFailure(
+                    Reason.CERTIFICATE_UNUSABLE,
+                    String.valueOf(e.getMessage()),
+                    e.getCause() instanceof NoSuchFileException ? howToMakeOne(shown) : e.hint(),
+                    e);
         }
-        warnOfItsEnd();
+        Stream.concat(Stream.of(security.tlsDirectory()), shown.keySet().stream())
+                .distinct()
+                .forEach(directory -> warnIfOpen(directory.resolve(ServerCertificate.KEY_FILE)));
+        look();
         timer.every("reading the certificate again", LOOK, this::look);
     }
 
-    /** By which other nodes reach this one. */
-    private Set<String> hosts() {
-        Set<String> hosts = new HashSet<>(Set.of(network.peerAdvertised().host()));
-        config.cluster()
-                .quorum()
+    private String howToMakeOne(Map<Path, Set<String>> shown) {
+        Set<String> hosts = hostsForPeers();
+        shown.values().forEach(hosts::addAll);
+        return "varve cert ca, once for the cluster, and varve cert node %d --names %s make the files for %s"
+                .formatted(config.identity().id(), String.join(",", hosts), security.tlsDirectory());
+    }
+
+    private Set<String> hostsForPeers() {
+        Set<String> hosts =
+                new TreeSet<>(Set.of(config.network().peerAdvertised().host()));
+        config.quorum()
                 .voter(config.identity().id())
                 .ifPresent(voter -> hosts.add(voter.raft().host()));
         return hosts;
     }
 
-    private void look() throws TlsFileException {
-        ServerCertificate shownToClients = forClients;
-        boolean changed = shownToClients != null && shownToClients.reload();
-        if (forPeers().reload() || changed) {
-            nextWarning = Instant.MIN;
-            shown().ifPresent(certificate -> LOG.info(
-                    "connections get a new certificate from now on, valid until {}",
-                    certificate.getNotAfter().toInstant()));
+    /** By the directory whose certificate they see. */
+    private Map<Path, Set<String>> hostsForClients() {
+        Map<Path, Set<String>> hosts = new LinkedHashMap<>();
+        if (security.isOn()) {
+            hosts.put(security.tlsDirectory(), new TreeSet<>()); // for HTTP
         }
-        warnOfItsEnd();
+        for (ListenerConfig listener : config.network().listeners()) {
+            if (listener.tls()) {
+                hosts.computeIfAbsent(directory(listener), d -> new TreeSet<>())
+                        .add(listener.advertised().host());
+            }
+        }
+        return hosts;
     }
 
-    private Optional<X509Certificate> shown() {
-        return forClients == null ? forPeers().certificate() : Optional.of(forClients.certificate());
+    private Path directory(ListenerConfig listener) {
+        return Objects.requireNonNullElse(listener.tlsDirectory(), security.tlsDirectory());
     }
 
-    private void warnOfItsEnd() {
-        Instant now = Instant.now();
-        Instant end = shown().map(certificate -> certificate.getNotAfter().toInstant())
-                .orElse(Instant.MAX);
-        if (now.isBefore(end.minus(WARN_AHEAD)) || now.isBefore(nextWarning)) {
+    private static void warnIfOpen(Path key) {
+        try {
+            if (Files.exists(key) && Files.getPosixFilePermissions(key).contains(PosixFilePermission.OTHERS_READ)) {
+                LOG.warn("every user of this machine may read the key {}: chmod o-r mends that", key);
+            }
+        } catch (IOException e) {
+            LOG.debug("nobody can tell who may read {}", key, e);
+        }
+    }
+
+    private void look() {
+        try {
+            // What other nodes would not believe is not shown to clients either.
+            boolean changed = forPeers().reload();
+            for (ServerCertificate certificate : forClients.values()) {
+                changed |= certificate.reload();
+            }
+            ofClients.reload();
+            if (changed) {
+                LOG.info("new connections go by the new files of certificates from now on");
+            }
+        } catch (TlsFileException e) {
+            report(true, e.getMessage() + "; the files before stay in use (" + e.hint() + ")");
             return;
         }
-        nextWarning = now.plus(WARN_AGAIN);
-        LOG.warn(
-                "the certificate in {} {} on {}: nobody can connect after that; new files there count without a restart",
-                network.tlsDirectory(),
-                now.isBefore(end) ? "expires" : "expired",
-                end);
+        lookAtDates();
+    }
+
+    private void lookAtDates() {
+        List<X509Certificate> all = chains().flatMap(List::stream).toList();
+        Instant now = Instant.now();
+        Instant end = all.stream()
+                .map(one -> one.getNotAfter().toInstant())
+                .min(Comparator.naturalOrder())
+                .orElse(Instant.MAX);
+        if (all.stream().anyMatch(forPeers().revocations()::has)) {
+            report(true, "its certificate is revoked; new files count without a restart");
+        } else if (now.isBefore(end.minus(WARN_AHEAD))) {
+            problem = "";
+            health.clear(COMPONENT);
+        } else {
+            report(
+                    now.isAfter(end),
+                    "its certificate %s on %s: nobody can connect after that; new files count without a restart"
+                            .formatted(now.isAfter(end) ? "expired" : "expires", end));
+        }
+    }
+
+    private void report(boolean isError, String sentence) {
+        if (!sentence.equals(problem)) {
+            LOG.atLevel(isError ? Level.ERROR : Level.WARN).log("{}", sentence);
+        }
+        problem = sentence;
+        health.warn(COMPONENT, isError ? "CERTIFICATE_PROBLEM" : "CERTIFICATE_EXPIRING", sentence);
+    }
+
+    /** What is shown, to other nodes first. */
+    private Stream<List<X509Certificate>> chains() {
+        return Stream.concat(
+                        Stream.of(forPeers().chain()),
+                        forClients.values().stream().map(ServerCertificate::chain))
+                .filter(chain -> !chain.isEmpty());
+    }
+
+    NodeCertificate describe() {
+        var told = NodeCertificate.newBuilder()
+                .setNodeId(config.identity().id())
+                .setPeerTls(security.peerTls().name().toLowerCase(Locale.ROOT))
+                .addAllTrusted(ofClients.trusted())
+                .setProblem(problem.isEmpty() ? forPeers().refusal(true) : problem);
+        chains().findFirst()
+                .ifPresent(chain -> told.setSerial(Revocations.serial(chain.get(0)))
+                        .setHosts(CertificateNames.of(chain.get(0)).hosts())
+                        .setNotAfterMs(chain.get(0).getNotAfter().toInstant().toEpochMilli())
+                        .setIssuer(CertificateNames.issuer(chain)));
+        return told.build();
     }
 
     /** What a listener shows; null if it is to have no TLS. */
     @Nullable
     ServerCertificate of(ListenerConfig listener) {
-        return listener.tls() ? forClients : null;
+        return listener.tls() ? forClients.get(directory(listener)) : null;
+    }
+
+    /** A file by which this machine believes what a listener with TLS shows. */
+    Path trustFor(ListenerConfig listener) {
+        Path authorities = directory(listener).resolve(PeerTls.AUTHORITIES_FILE);
+        return Files.exists(authorities) ? authorities : authorities.resolveSibling(ServerCertificate.CERTIFICATE_FILE);
+    }
+
+    /** Null if the HTTP port is to have no TLS. */
+    @Nullable
+    ServerCertificate forHttp() {
+        return security.isOn() ? forClients.get(security.tlsDirectory()) : null;
+    }
+
+    ClientCertificates ofClients() {
+        return ofClients;
     }
 
     /** How other nodes and this one connect. */

@@ -58,7 +58,8 @@ public final class ClusterNode implements AutoCloseable {
     private ClusterNode(LoadedConfig loaded, FileStore files) {
         this.config = loaded.config();
         this.metrics = new NodeMetrics(config.identity().id(), Release.VERSION);
-        this.http = new HttpStep(config.network().httpBind(), health, metrics);
+        var certificate = new CertificateStep(config, health, tasks);
+        this.http = new HttpStep(config.network(), certificate, health, metrics);
         var addresses = new AddressesStep(config);
         var threads = new ThreadsStep(config, tasks);
         this.disk = new DiskWatch(
@@ -69,7 +70,7 @@ public final class ClusterNode implements AutoCloseable {
                 why -> threads.loops().diskFull(why.orElse(null)));
         var times = new LatencyMetrics(metrics.registry());
         var data = new DataDirectoryStep(config, new TimedFiles(files, times::flushed));
-        var certificate = new CertificateStep(config, tasks);
+
         var peers = new PeerListenerStep(config, addresses, threads, certificate);
         var quorum =
                 new QuorumStep(config, addresses, threads, data, peers, health, () -> stopWanted, this::quorumDied);
@@ -86,7 +87,7 @@ public final class ClusterNode implements AutoCloseable {
                 this::fail);
         broker.onOffline(disk::failed);
         broker.askDisk(disk::isNearlyFull);
-        var access = new AccessStep(metadata);
+        var access = new AccessStep(config.network(), metadata, controller, certificate, changes, health, tasks);
         this.base = new Foundation(config, threads, data, peers, metadata, controller, broker, access);
         var push = new PushStep(base);
         this.groups = new GroupsStep(base);
@@ -98,9 +99,9 @@ public final class ClusterNode implements AutoCloseable {
                 config, addresses, threads, services, certificate, access, new CallMetrics(metrics.registry()));
         this.steps = new StepSequence(
                 List.of(
+                        certificate,
                         http,
                         addresses,
-                        certificate,
                         threads,
                         data,
                         peers,
@@ -224,6 +225,7 @@ public final class ClusterNode implements AutoCloseable {
         NodeGauges.bindDisk(metrics.registry(), disk, config.storage().directory());
         NodeGauges.bindMetadata(metrics.registry(), partitions.partitions().follower());
         NodeGauges.bindChunks(metrics.registry());
+        NodeGauges.bindAccess(metrics.registry(), listeners::refusedConnections, base.access()::unchecked);
         metrics.bindProcess();
     }
 

@@ -7,6 +7,7 @@ import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.MetadataSource;
 import io.varve.metadata.controller.ControllerSettings;
 import io.varve.metadata.runtime.ControllerLoop;
+import io.varve.node.access.Rights;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.control.ControllerClient;
 import io.varve.node.control.ControllerGrpcService;
@@ -69,7 +70,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         ControllerClient asking =
                 ControllerClient.start(LoopThread.factory(), asked, source, PATIENCE, threads.tasks());
         client = asking;
-        controller = new Controller(asking::execute, source::image, Uuids::random);
+        controller = new Controller(command -> asking.execute(Rights.signed(command)), source::image, Uuids::random);
     }
 
     @Override

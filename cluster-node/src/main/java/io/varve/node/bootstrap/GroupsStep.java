@@ -80,7 +80,10 @@ final class GroupsStep implements NodeStep {
         base.peers()
                 .listener()
                 .add(new GroupForwardGrpcService(
-                        coordinator(), coordinators, base.threads().calls()));
+                        coordinator(),
+                        coordinators,
+                        base.access().control(),
+                        base.threads().calls()));
         GroupGrpcService service = new GroupGrpcService(
                 coordinator(),
                 coordinators,

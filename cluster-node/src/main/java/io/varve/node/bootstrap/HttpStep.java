@@ -2,10 +2,14 @@
 package io.varve.node.bootstrap;
 
 import io.varve.node.config.HostPort;
+import io.varve.node.config.NetworkConfig;
 import io.varve.node.http.HttpEndpoint;
+import io.varve.node.http.HttpSecurity;
 import io.varve.node.http.NodeHealth;
 import io.varve.node.metrics.NodeMetrics;
+import io.varve.transport.ServerCertificate;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -15,12 +19,16 @@ final class HttpStep implements NodeStep {
     private static final String SETTING = "http.bind";
 
     private final HostPort bind;
+    private final @Nullable Path tokenFile;
+    private final CertificateStep certificate;
     private final NodeHealth health;
     private final NodeMetrics metrics;
     private @Nullable HttpEndpoint endpoint;
 
-    HttpStep(HostPort bind, NodeHealth health, NodeMetrics metrics) {
-        this.bind = bind;
+    HttpStep(NetworkConfig network, CertificateStep certificate, NodeHealth health, NodeMetrics metrics) {
+        this.bind = network.httpBind();
+        this.tokenFile = network.security().httpTokenFile();
+        this.certificate = certificate;
         this.health = health;
         this.metrics = metrics;
     }
@@ -32,8 +40,19 @@ final class HttpStep implements NodeStep {
 
     @Override
     public void start() throws StartFailure {
+        ServerCertificate shown = certificate.forHttp();
+        HttpSecurity security;
         try {
-            endpoint = HttpEndpoint.start(Addresses.resolve(SETTING, bind), health, metrics::scrape);
+            security = shown == null ? null : new HttpSecurity(shown.forJava(), tokenFile);
+        } catch (IllegalArgumentException e) {
+            throw new StartFailure(
+                    StartFailure.Reason.INVALID_CONFIG,
+                    "http.token.file: " + e.getMessage(),
+                    "its first line is the token for /metrics",
+                    e);
+        }
+        try {
+            endpoint = HttpEndpoint.start(Addresses.resolve(SETTING, bind), security, health, metrics::scrape);
         } catch (IOException e) {
             throw Addresses.failure(SETTING, bind, e);
         }

@@ -5,15 +5,16 @@ import io.varve.kafka.KafkaListener;
 import io.varve.kafka.wire.Traffic;
 import io.varve.node.api.CallObserver;
 import io.varve.node.api.ClientListener;
+import io.varve.node.api.NodeTroubles;
 import io.varve.node.api.PublicListener;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NodeConfig;
-import io.varve.transport.PeerTls;
+import io.varve.transport.ConnectionLimit;
+import io.varve.transport.ListenerSocket;
 import io.varve.transport.ServerFactory;
 import io.varve.transport.ServerSettings;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -39,6 +40,7 @@ final class ListenersStep implements NodeStep {
     private final CertificateStep certificate;
     private final AccessStep access;
     private final CallObserver observer;
+    private final ConnectionLimit limit;
     private final Map<ListenerConfig, ClientListener> listeners = new LinkedHashMap<>();
 
     ListenersStep(
@@ -56,6 +58,7 @@ final class ListenersStep implements NodeStep {
         this.services = services;
         this.certificate = certificate;
         this.access = access;
+        this.limit = new ConnectionLimit(config.network().security().connectionsPerAddress());
     }
 
     @Override
@@ -68,34 +71,22 @@ final class ListenersStep implements NodeStep {
         ServerFactory factory = new ServerFactory(
                 threads.network(), ServerSettings.forBatchesUpTo(config.memory().maxBatchBytes()), threads.calls());
         for (ListenerConfig listener : addresses.listeners()) {
-            if (!listener.mustLogIn() && !listener.bind().isLoopback()) {
-                LOG.warn(
-                        "listener {} asks nobody who they are: unless the cluster has rules (varve acl mode), whoever"
-                                + " reaches {} may do everything",
-                        listener.name(),
-                        listener.bind());
-            }
+
             String setting = "listeners." + listener.name();
             try {
-                InetSocketAddress address = Addresses.resolve(setting, listener.bind());
+                ListenerSocket socket = new ListenerSocket(
+                        Addresses.resolve(setting, listener.bind()), certificate.of(listener), limit);
                 listeners.put(
                         listener,
                         switch (listener.protocol()) {
                             case GRPC ->
                                 PublicListener.start(
-                                        listener,
-                                        address,
-                                        services.set(),
-                                        access.gate(),
-                                        factory,
-                                        certificate.of(listener),
-                                        observer);
+                                        listener, socket, services.set(), access.gate(), factory, observer);
                             case KAFKA ->
                                 new OpenKafka(KafkaListener.start(
                                         listener.name(),
-                                        address,
+                                        socket,
                                         threads.network(),
-                                        certificate.of(listener),
                                         listener.mustLogIn(),
                                         config.memory().maxBatchBytes(),
                                         services.kafka(),
@@ -110,6 +101,32 @@ final class ListenersStep implements NodeStep {
             }
         }
         tellTheOwner();
+        warnOfOpenPorts();
+    }
+
+    private void warnOfOpenPorts() {
+        List<String> open = config.network().unprotected(access.control().isEnforcing());
+        if (!open.isEmpty()) {
+            LOG.warn(
+                    "UNPROTECTED: whoever reaches the {} may do everything, and a port that a container publishes passes the host's firewall; listen on loopback only, or set security: on (docs/security.md)",
+                    String.join(" or the ", open));
+        }
+        if (config.network().security().isOn() && !access.control().isEnforcing()) {
+            LOG.warn("UNPROTECTED: {} until varve acl mode enforce", NodeTroubles.NO_RULES);
+        }
+        for (ListenerConfig listener : listeners.keySet()) {
+            if (config.network().security().isOn() && !(listener.tls() && listener.mustLogIn())) {
+                LOG.warn(
+                        "security is on, but listener {} {}",
+                        listener.name(),
+                        listener.mustLogIn() ? "has no TLS" : "asks nobody who they are");
+            }
+        }
+    }
+
+    /** Since the start, for being one too many of their address. */
+    long refusedConnections() {
+        return limit.refused();
     }
 
     /** How to come in on this machine, whatever the rules say. */
@@ -117,11 +134,8 @@ final class ListenersStep implements NodeStep {
         for (ListenerConfig listener : listeners.keySet()) {
             if (listener.protocol() == ListenerConfig.Protocol.GRPC) {
                 HostPort at = bound(listener.name());
-                HostPort here = listener.tls() // by a name that its certificate has
-                        ? listener.advertised().withPort(at.port())
-                        : at.isWildcard() ? new HostPort("127.0.0.1", at.port()) : at;
-                Path authorities =
-                        listener.tls() ? config.network().tlsDirectory().resolve(PeerTls.AUTHORITIES_FILE) : null;
+                HostPort here = at.isWildcard() ? new HostPort("127.0.0.1", at.port()) : at;
+                Path authorities = listener.tls() ? certificate.trustFor(listener) : null;
                 try {
                     access.owner().write(config.storage().directory(), here.toString(), authorities);
                 } catch (IOException e) {

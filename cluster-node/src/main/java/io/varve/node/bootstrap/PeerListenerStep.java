@@ -86,7 +86,7 @@ final class PeerListenerStep implements NodeStep {
     /** The same for voters. */
     RaftTls raftTls() {
         PeerTls tls = tls();
-        return new RaftTls(tls.keys(), tls.trust(), tls.dials(), tls::refusal);
+        return new RaftTls(tls.keys(), tls.trust(), tls.dials(), tls::refusal, tls.revocations()::admit);
     }
 
     /** What other nodes are told. */

@@ -4,7 +4,6 @@ package io.varve.node.bootstrap;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.kafka.port.KafkaNode;
 import io.varve.metadata.MetadataSource;
-import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.topic.TopicLimits;
@@ -17,6 +16,7 @@ import io.varve.node.api.KafkaAdministration;
 import io.varve.node.api.LeaderViews;
 import io.varve.node.api.MetadataGrpcService;
 import io.varve.node.api.MetadataGrpcService.ServerIdentity;
+import io.varve.node.api.NodeCertificates;
 import io.varve.node.api.NodeDisks;
 import io.varve.node.api.NodeSettingAnswers;
 import io.varve.node.api.NodeSettings;
@@ -136,7 +136,8 @@ final class ServicesStep implements NodeStep {
                                 leaders,
                                 base.threads().calls()),
                         quorum(source),
-                        security(source)),
+                        security(source),
+                        base.access().logins()),
                 metadata,
                 new ProduceGrpcService(plane, producerIds),
                 new ConsumeGrpcService(plane),
@@ -150,7 +151,7 @@ final class ServicesStep implements NodeStep {
                 new KafkaAdministration(set, this::ownDisk, base.threads().calls()),
                 groups.coordinator(),
                 groups::ready,
-                base.access().forKafka(base.controller().controller()));
+                base.access().forKafka());
         base.peers().listener().add(new ForwardGrpcService(plane));
     }
 
@@ -228,11 +229,13 @@ final class ServicesStep implements NodeStep {
                 base.peers().channels(),
                 AskedLeaders.PATIENCE);
         base.peers().listener().add(refusals);
+        NodeCertificates certificates = new NodeCertificates(
+                base.access().certificate()::describe,
+                source::image,
+                base.peers().channels());
+        base.peers().listener().add(certificates);
         return new SecurityGrpcService(
-                base.controller().controller(),
-                base.access().control(),
-                refusals,
-                base.access().audit());
+                base.controller().controller(), base.access().control(), refusals, certificates);
     }
 
     private QuorumGrpcService quorum(MetadataSource source) {
@@ -253,16 +256,14 @@ final class ServicesStep implements NodeStep {
 
     /** One is enough to tell. */
     private List<ClusterProblem> unprotected() {
-        boolean rulesCount = base.access().control().rules().image().mode() == AccessMode.ENFORCE;
-        return rulesCount
-                ? List.of()
-                : config.network().listeners().stream()
-                        .filter(listener ->
-                                !listener.mustLogIn() && !listener.bind().isLoopback())
-                        .limit(1)
-                        .map(listener ->
-                                NodeTroubles.unprotected(config.identity().id(), listener.name()))
-                        .toList();
+        boolean rulesCount = base.access().control().isEnforcing();
+        if (config.network().security().isOn() && !rulesCount) {
+            return List.of(NodeTroubles.withoutRules(config.identity().id()));
+        }
+        return config.network().unprotected(rulesCount).stream()
+                .limit(1)
+                .map(port -> NodeTroubles.unprotected(config.identity().id(), port))
+                .toList();
     }
 
     private NodeDisk ownDisk() {

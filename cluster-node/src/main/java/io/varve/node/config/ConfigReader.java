@@ -3,6 +3,7 @@ package io.varve.node.config;
 
 import io.varve.group.GroupSettings;
 import io.varve.proto.UserPath;
+import io.varve.transport.PeerTls;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a configuration: YAML first, then the environment, which wins. Finds all problems before it complains.
@@ -79,14 +81,14 @@ public final class ConfigReader {
                 values.take(SettingKeys.NODE_ID), values.take(SettingKeys.RACK), values.take(SettingKeys.LOG_LEVEL));
         var quorum = QuorumSettings.take(values, identity.id());
         var storage = storage(values);
+        var security = security(values, storage);
         var network = new NetworkConfig(
-                ListenerSettings.take(values),
+                ListenerSettings.take(values, security.isOn(), setting -> path(values, setting.name(), setting)),
                 quorum.peerBind(),
                 quorum.peerAdvertised(),
                 quorum.raftBind(),
                 values.take(SettingKeys.HTTP_BIND),
-                within(storage.directory(), "tls", values, SettingKeys.TLS_DIRECTORY),
-                values.take(SettingKeys.PEER_TLS));
+                security);
         var threads = new ThreadsConfig(
                 values.take(SettingKeys.IO_THREADS),
                 values.take(SettingKeys.COLD_READ_THREADS),
@@ -119,6 +121,22 @@ public final class ConfigReader {
                         values.take(SettingKeys.COMPACTION_KEY_MAP)));
         return new NodeConfig(
                 identity, storage, network, threads, memory, disk, timers, cluster(values, quorum.quorum()));
+    }
+
+    private SecurityConfig security(SettingValues values, StorageConfig storage) {
+        boolean isOn = values.take(SettingKeys.SECURITY).equals("on");
+        return new SecurityConfig(
+                isOn,
+                within(storage.directory(), "tls", values, SettingKeys.TLS_DIRECTORY),
+                values.take(SettingKeys.PEER_TLS.orElse(isOn ? PeerTls.Mode.STRICT : PeerTls.Mode.PLAIN)),
+                file(values, SettingKeys.ADMIN_FILE),
+                file(values, SettingKeys.HTTP_TOKEN_FILE),
+                values.take(SettingKeys.CONNECTIONS_PER_ADDRESS.orElse(isOn ? 1_000 : 0)));
+    }
+
+    private @Nullable Path file(SettingValues values, SettingKey<String> key) {
+        RawSetting given = values.takeRaw(key.name());
+        return values.take(key).isEmpty() || given == null ? null : path(values, key.name(), given);
     }
 
     private StorageConfig storage(SettingValues values) {

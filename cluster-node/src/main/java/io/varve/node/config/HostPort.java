@@ -52,7 +52,7 @@ public record HostPort(String host, int port) {
 
     /** Whether only this machine gets there. */
     public boolean isLoopback() {
-        return host.equals("localhost") || host.equals("::1") || host.startsWith("127.");
+        return host.equals("localhost") || host.equals("::1") || host.matches("127(\\.\\d{1,3}){3}");
     }
 
     /** Whether it stands for every address of the machine: good to listen on, not to connect to. */

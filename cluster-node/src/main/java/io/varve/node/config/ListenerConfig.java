@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
+import java.nio.file.Path;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One way in for clients. A metadata answer names the advertised address of the listener that the question came in on.
@@ -13,6 +15,7 @@ import java.util.Locale;
  * @param optional whether the node does without it when the port is taken
  * @param tls whether it wants TLS, and nothing else
  * @param mustLogIn whether callers have to say who they are
+ * @param tlsDirectory of a certificate of its own; null for the node's
  */
 public record ListenerConfig(
         String name,
@@ -21,7 +24,8 @@ public record ListenerConfig(
         HostPort advertised,
         boolean optional,
         boolean tls,
-        boolean mustLogIn) {
+        boolean mustLogIn,
+        @Nullable Path tlsDirectory) {
 
     /** What clients speak there. */
     public enum Protocol {
@@ -34,11 +38,11 @@ public record ListenerConfig(
     }
 
     public ListenerConfig(String name, HostPort bind, HostPort advertised) {
-        this(name, Protocol.GRPC, bind, advertised, false, false, false);
+        this(name, Protocol.GRPC, bind, advertised, false, false, false, null);
     }
 
     /** The same with other addresses. */
     public ListenerConfig at(HostPort otherBind, HostPort otherAdvertised) {
-        return new ListenerConfig(name, protocol, otherBind, otherAdvertised, optional, tls, mustLogIn);
+        return new ListenerConfig(name, protocol, otherBind, otherAdvertised, optional, tls, mustLogIn, tlsDirectory);
     }
 }

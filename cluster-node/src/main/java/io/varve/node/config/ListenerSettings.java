@@ -2,18 +2,20 @@
 package io.varve.node.config;
 
 import io.varve.node.config.ListenerConfig.Protocol;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads {@code listeners}: in YAML a list of {@code {name, protocol, bind, advertised, optional, tls, auth}}; as one text (environment)
+ * Reads {@code listeners}: in YAML a list of {@code {name, protocol, bind, advertised, optional, tls, auth, tls.directory}}; as one text (environment)
  * {@code NAME=BIND}, {@code NAME=BIND@ADVERTISED} or the same with {@code NAME:PROTOCOL}, each with {@code ?tls=on&auth=required} behind it
  * or a part of that, separated by commas.
  */
@@ -26,6 +28,7 @@ final class ListenerSettings {
             "listeners[].advertised",
             "listeners[].optional",
             "listeners[].tls",
+            "listeners[].tls.directory",
             "listeners[].auth");
     private static final String KEY = "listeners";
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9-]{0,31}");
@@ -35,12 +38,18 @@ final class ListenerSettings {
     private final List<ListenerConfig> listeners = new ArrayList<>();
     private final Set<String> seenNames = new HashSet<>();
 
-    private ListenerSettings(SettingValues values) {
+    private final boolean isSecure;
+    private final Function<RawSetting, Path> paths;
+
+    private ListenerSettings(SettingValues values, boolean isSecure, Function<RawSetting, Path> paths) {
         this.values = values;
+        this.isSecure = isSecure;
+        this.paths = paths;
     }
 
-    static List<ListenerConfig> take(SettingValues values) {
-        return new ListenerSettings(values).take();
+    /** @param isSecure whether TLS and logins are what a listener has unless it says otherwise */
+    static List<ListenerConfig> take(SettingValues values, boolean isSecure, Function<RawSetting, Path> paths) {
+        return new ListenerSettings(values, isSecure, paths).take();
     }
 
     private List<ListenerConfig> take() {
@@ -54,7 +63,8 @@ final class ListenerSettings {
             // every element adds itself
         }
         if (listeners.isEmpty()) {
-            listeners.add(new ListenerConfig("public", DEFAULT_BIND, DEFAULT_BIND));
+            listeners.add(new ListenerConfig(
+                    "public", Protocol.GRPC, DEFAULT_BIND, DEFAULT_BIND, false, isSecure, isSecure, null));
         }
         if (listeners.stream().noneMatch(l -> l.protocol() == Protocol.GRPC)) {
             values.problem(KEY + " has none that speaks gRPC, as varve's own commands do; add one without a protocol");
@@ -76,12 +86,14 @@ final class ListenerSettings {
         RawSetting optional = values.takeRaw(prefix + ".optional");
         RawSetting tls = values.takeRaw(prefix + ".tls");
         RawSetting auth = values.takeRaw(prefix + ".auth");
+        RawSetting directory = values.takeRaw(prefix + ".tls.directory");
         RawSetting text = values.takeRaw(prefix);
         if (text != null) {
             addText(text);
             return true;
         }
-        if (Stream.of(name, bind, advertised, protocol, optional, tls, auth).allMatch(Objects::isNull)) {
+        if (Stream.of(name, bind, advertised, protocol, optional, tls, auth, directory)
+                .allMatch(Objects::isNull)) {
             return false;
         }
         if (bind == null) {
@@ -91,7 +103,7 @@ final class ListenerSettings {
         String listenerName = name == null ? "public" : name.text();
         add(
                 Objects.requireNonNullElse(name, bind),
-                new Named(listenerName, protocol(protocol), isOn(optional), isOn(tls), mustLogIn(auth)),
+                new Named(listenerName, protocol(protocol), isOn(optional), hasTls(tls), mustLogIn(auth), directory),
                 bind,
                 advertised);
         return true;
@@ -101,11 +113,14 @@ final class ListenerSettings {
         int question = whole.text().indexOf('?');
         RawSetting tls = null;
         RawSetting auth = null;
+        RawSetting directory = null;
         for (String option : question < 0
                 ? new String[0]
                 : whole.text().substring(question + 1).split("&", -1)) {
             if (option.startsWith("tls=")) {
                 tls = new RawSetting(whole.name(), option.substring("tls=".length()), whole.origin());
+            } else if (option.startsWith("tls.directory=")) {
+                directory = new RawSetting(whole.name(), option.substring("tls.directory=".length()), whole.origin());
             } else if (option.startsWith("auth=")) {
                 auth = new RawSetting(whole.name(), option.substring("auth=".length()), whole.origin());
             } else {
@@ -130,16 +145,29 @@ final class ListenerSettings {
                 at < 0 ? null : new RawSetting(setting.name(), setting.text().substring(at + 1), setting.origin());
         add(
                 setting,
-                new Named(name, protocol(protocol), false, isOn(tls), mustLogIn(auth)),
+                new Named(name, protocol(protocol), false, hasTls(tls), mustLogIn(auth), directory),
                 new RawSetting(setting.name(), bind, setting.origin()),
                 advertised);
     }
 
-    private record Named(String name, Protocol protocol, boolean optional, boolean tls, boolean mustLogIn) {}
+    private record Named(
+            String name,
+            Protocol protocol,
+            boolean optional,
+            boolean tls,
+            boolean mustLogIn,
+            @Nullable RawSetting directory) {}
+
+    private boolean hasTls(@Nullable RawSetting setting) {
+        return setting == null ? isSecure : isOn(setting);
+    }
 
     private boolean mustLogIn(@Nullable RawSetting setting) {
-        String word = setting == null ? "none" : setting.text().strip().toLowerCase(Locale.ROOT);
-        if (setting != null && !word.matches("none|required")) {
+        if (setting == null) {
+            return isSecure;
+        }
+        String word = setting.text().strip().toLowerCase(Locale.ROOT);
+        if (!word.matches("none|required")) {
             values.problem(setting, "must be none or required, but is '" + setting.text() + "'");
         }
         return word.equals("required");
@@ -174,6 +202,9 @@ final class ListenerSettings {
         if (!seenNames.add(name)) {
             values.problem(setting, "must be unique, but two listeners are called '" + name + "'");
         }
+        if (named.directory() != null && !named.tls()) {
+            values.problem(named.directory(), "is for a listener with TLS, and " + name + " has none; add tls: on");
+        }
         HostPort bound = address(bind, DEFAULT_BIND);
         HostPort told = advertised == null ? bound : address(advertised, bound);
         if (told.isWildcard()) {
@@ -183,7 +214,14 @@ final class ListenerSettings {
                             .formatted(told));
         }
         listeners.add(new ListenerConfig(
-                name, named.protocol(), bound, told, named.optional(), named.tls(), named.mustLogIn()));
+                name,
+                named.protocol(),
+                bound,
+                told,
+                named.optional(),
+                named.tls(),
+                named.mustLogIn(),
+                named.directory() == null ? null : paths.apply(named.directory())));
     }
 
     private HostPort address(RawSetting setting, HostPort fallback) {

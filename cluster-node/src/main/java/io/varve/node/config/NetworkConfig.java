@@ -2,8 +2,9 @@
 package io.varve.node.config;
 
 import io.varve.transport.PeerTls;
-import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Where the node can be reached. <i>Immutable.</i>
@@ -13,8 +14,6 @@ import java.util.List;
  * @param peerAdvertised what other nodes are told; port 0 stands for the port bound
  * @param raftBind the metadata quorum; for trusted peers only
  * @param httpBind health and metrics
- * @param tlsDirectory certificate and key of the listeners with TLS, and of this node for others
- * @param peerTls whether nodes speak TLS with each other
  */
 public record NetworkConfig(
         List<ListenerConfig> listeners,
@@ -22,8 +21,7 @@ public record NetworkConfig(
         HostPort peerAdvertised,
         HostPort raftBind,
         HostPort httpBind,
-        Path tlsDirectory,
-        PeerTls.Mode peerTls) {
+        SecurityConfig security) {
 
     public NetworkConfig {
         listeners = List.copyOf(listeners);
@@ -31,6 +29,22 @@ public record NetworkConfig(
 
     /** The same with other public listeners. */
     public NetworkConfig withListeners(List<ListenerConfig> others) {
-        return new NetworkConfig(others, peerBind, peerAdvertised, raftBind, httpBind, tlsDirectory, peerTls);
+        return new NetworkConfig(others, peerBind, peerAdvertised, raftBind, httpBind, security);
+    }
+
+    /** The ports at which somebody from another machine may do everything, for people. */
+    public List<String> unprotected(boolean rulesCount) {
+        List<String> ports = new ArrayList<>();
+        for (ListenerConfig listener : listeners) {
+            if (!rulesCount && !listener.mustLogIn() && !listener.bind().isLoopback()) {
+                ports.add("listener " + listener.name() + " at " + listener.bind());
+            }
+        }
+        if (security.peerTls() != PeerTls.Mode.STRICT) {
+            Stream.of(peerBind, raftBind)
+                    .filter(bind -> !bind.isLoopback())
+                    .forEach(bind -> ports.add("port for nodes at " + bind));
+        }
+        return ports;
     }
 }

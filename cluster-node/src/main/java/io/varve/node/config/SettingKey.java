@@ -76,6 +76,15 @@ record SettingKey<T>(
                 reader);
     }
 
+    static SettingKey<String> file(String name, String reader) {
+        return new SettingKey<>(name, String::strip, "", false, "path", "default: none", reader);
+    }
+
+    /** The same where another setting decides about its default. */
+    SettingKey<T> orElse(T other) {
+        return new SettingKey<>(name, parser, other, required, unit, range, reader);
+    }
+
     SettingKey<T> asRequired() {
         return new SettingKey<>(name, parser, fallback, true, unit, range, reader);
     }

@@ -10,6 +10,7 @@ import static io.varve.node.config.SettingKey.whole;
 import io.varve.node.config.IdentityConfig.LogLevel;
 import io.varve.transport.PeerTls;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /** Every setting that stands alone. Lists of things are read by {@link ListenerSettings} and {@link ConfigReader}. */
@@ -69,7 +70,30 @@ final class SettingKeys {
             "whoever has TLS: where tls.crt and tls.key are, and ca.crt for other nodes");
 
     static final SettingKey<PeerTls.Mode> PEER_TLS = choice(
-            "peer.tls", PeerTls.Mode.PLAIN, PeerTls.Mode.class, "whoever has nodes whose network others can read, too");
+            "peer.tls",
+            PeerTls.Mode.PLAIN,
+            PeerTls.Mode.class,
+            "whoever has nodes whose network others can read, too; STRICT with security on");
+
+    static final SettingKey<String> SECURITY = new SettingKey<>(
+            "security",
+            SettingKeys::security,
+            "open",
+            false,
+            "",
+            "open, on",
+            "whoever listens beyond loopback: on is TLS and logins for every port");
+    static final SettingKey<String> ADMIN_FILE = SettingKey.file(
+            "admin.file", "whoever sets a cluster up unattended: NAME:PASSWORD of its first administrator");
+    static final SettingKey<String> HTTP_TOKEN_FILE = SettingKey.file(
+            "http.token.file", "whoever collects metrics with security on: the bearer token for /metrics");
+    static final SettingKey<Integer> CONNECTIONS_PER_ADDRESS = whole(
+            "connections.per.address",
+            0,
+            0,
+            1_000_000,
+            "connections",
+            "whoever has many clients behind one address; 0 is no limit, 1000 with security on");
 
     static final SettingKey<Integer> IO_THREADS =
             whole("io.threads", 8, 1, 256, "threads", "whoever has a disk that gains from more flushes at once");
@@ -167,8 +191,12 @@ final class SettingKeys {
             PEER_ADVERTISED,
             RAFT_BIND,
             HTTP_BIND,
+            SECURITY,
             TLS_DIRECTORY,
             PEER_TLS,
+            ADMIN_FILE,
+            HTTP_TOKEN_FILE,
+            CONNECTIONS_PER_ADDRESS,
             IO_THREADS,
             COLD_READ_THREADS,
             PARTITION_LOOPS,
@@ -199,5 +227,14 @@ final class SettingKeys {
 
     private static int cores() {
         return Runtime.getRuntime().availableProcessors();
+    }
+
+    /** Tools that write YAML turn on into true. */
+    private static String security(String text) {
+        return switch (text.strip().toLowerCase(Locale.ROOT)) {
+            case "on", "true", "yes" -> "on";
+            case "open", "off", "false", "no" -> "open";
+            default -> throw new IllegalArgumentException("must be open or on, but is '" + text + "'");
+        };
     }
 }

@@ -11,6 +11,7 @@ import io.varve.proto.internal.v1.NoteDiskRequest;
 import io.varve.proto.internal.v1.NoteDiskResponse;
 import io.varve.proto.internal.v1.NoteDiskResponse.Verdict;
 import io.varve.proto.internal.v1.VoterServiceGrpc;
+import io.varve.transport.CertifiedNode;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
@@ -34,6 +35,7 @@ public final class DiskNotes extends VoterServiceGrpc.VoterServiceImplBase imple
 
     @Override
     public void noteDisk(NoteDiskRequest request, StreamObserver<NoteDiskResponse> observer) {
+        CertifiedNode.require(request.getNodeId());
         executor.execute(() -> {
             try {
                 if (closed) {

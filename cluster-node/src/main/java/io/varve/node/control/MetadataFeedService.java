@@ -7,6 +7,7 @@ import io.varve.metadata.stream.StreamMessage;
 import io.varve.proto.internal.v1.FollowRequest;
 import io.varve.proto.internal.v1.FollowResponse;
 import io.varve.proto.internal.v1.MetadataStreamServiceGrpc.MetadataStreamServiceImplBase;
+import io.varve.transport.CertifiedNode;
 
 /** This voter's metadata for nodes that do not vote. <i>Thread-safe.</i> */
 public final class MetadataFeedService extends MetadataStreamServiceImplBase {
@@ -26,6 +27,7 @@ public final class MetadataFeedService extends MetadataStreamServiceImplBase {
         return new StreamObserver<>() {
             @Override
             public void onNext(FollowRequest request) {
+                CertifiedNode.require(request.getNodeId());
                 feed.subscribe(stream, MetadataMessages.subscribe(request));
             }
 

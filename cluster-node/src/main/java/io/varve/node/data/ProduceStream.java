@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  * One producer's stream. Batches go to their partitions as they come; results come back through the mailbox and are sent several in one message.
  *
  * <p>The stream is read only while there is room for what it brings: not while its own batches without result exceed {@link DataLimits#streamBytes},
- * nor while the node's budget is used up or its disk fills, nor while the client leaves {@link DataLimits#unsentResultsMax} results unread. A client that reads nothing
+ * nor while the node's budget is used up or its disk fills, nor while its caller is past their quota, nor while the client leaves {@link DataLimits#unsentResultsMax} results unread. A client that reads nothing
  * for {@link DataLimits#stallTimeout} loses the stream.
  *
  * <p>Confined to the stream's event loop.
@@ -44,6 +44,7 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
     private final StallWatch stall;
     private final Queue<PendingBatch> unsent = new ArrayDeque<>();
     private final Runnable onEnd;
+    private final Rights caller = Rights.current();
     private final Rights.Topics rights;
     private long nextNumber = 1;
     private long inFlightBytes;
@@ -51,7 +52,7 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
     private int requested; // asked of gRPC and not yet arrived
     private int typicalBytes = 64 << 10; // of a batch, as lately seen
     private boolean waitsForBudget;
-    private boolean held; // was asked to wait, and is not read meanwhile
+    private int holds; // times that it was asked to wait, and that are not over: it is not read meanwhile
     private boolean halfClosed;
     private boolean closed;
 
@@ -67,7 +68,7 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
         this.mailbox = new StreamLoop<>(plane.workers(), this::drain);
         this.stall = new StallWatch(mailbox, limits.stallTimeout(), this::disconnect);
         this.onEnd = () -> onEnd.ended(this);
-        this.rights = Rights.current().toTopics(Operation.OPERATION_WRITE);
+        this.rights = caller.toTopics(Operation.OPERATION_WRITE);
     }
 
     /** Told once when the stream is over. */
@@ -103,6 +104,7 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
         inFlight++;
         inFlightBytes += size;
         budget.take(size);
+        caller.produced(size);
         PendingBatch pending = new PendingBatch(mailbox, batch);
         Error refusal = rights.refusal(batch.topicId());
         if (refusal != null) {
@@ -170,7 +172,8 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
                 message.addResults(unsent.remove().toMessage(lookup));
             }
             int throttleMillis = gate.throttleMillis();
-            call.sendMessage(message.setThrottleMs(throttleMillis).build());
+            call.sendMessage(message.setThrottleMs(Math.max(throttleMillis, caller.produced(0)))
+                    .build());
             sent = true;
             hold(throttleMillis);
         }
@@ -178,9 +181,12 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
     }
 
     private void requestMore() {
+        if (holds == 0 && !closed) {
+            hold(caller.produced(0));
+        }
         if (closed
                 || halfClosed
-                || held
+                || holds > 0
                 || inFlightBytes >= limits.streamBytes()
                 || unsent.size() >= limits.unsentResultsMax()) {
             return;
@@ -200,11 +206,11 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
 
     /** Also for clients that do not wait when they are asked to. */
     private void hold(int millis) {
-        if (millis > 0 && !held) {
-            held = true;
+        if (millis > 0) {
+            holds++;
             mailbox.schedule(
                     () -> {
-                        held = false;
+                        holds--;
                         requestMore();
                     },
                     TimeUnit.MILLISECONDS.toNanos(millis));

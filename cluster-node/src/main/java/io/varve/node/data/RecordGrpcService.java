@@ -4,8 +4,11 @@ package io.varve.node.data;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import io.varve.node.access.Rights;
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.AppendResponse;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
 import io.varve.proto.v1.RecordServiceGrpc;
@@ -30,7 +33,16 @@ public final class RecordGrpcService extends RecordServiceGrpc.RecordServiceImpl
 
     @Override
     public void append(AppendRequest request, StreamObserver<AppendResponse> observer) {
-        UnaryAnswers.send(append(request), observer, plane.answers());
+        Rights caller = Rights.current();
+        refuseWhileAhead(caller, caller.produced(0));
+        int waitMillis = caller.produced(request.getSerializedSize());
+        UnaryAnswers.send(
+                append(request)
+                        .thenApply(done -> done.toBuilder()
+                                .setThrottleMs(Math.max(done.getThrottleMs(), waitMillis))
+                                .build()),
+                observer,
+                plane.answers());
     }
 
     private CompletableFuture<AppendResponse> append(AppendRequest request) {
@@ -57,8 +69,18 @@ public final class RecordGrpcService extends RecordServiceGrpc.RecordServiceImpl
 
     @Override
     public void read(ReadRequest request, StreamObserver<ReadResponse> observer) {
+        Rights caller = Rights.current();
+        refuseWhileAhead(caller, caller.consumed(0));
         CompletableFuture<ReadResponse> answer = read(request);
-        UnaryAnswers.send(answer, observer, plane.answers(), () -> answer.cancel(false));
+        UnaryAnswers.send(
+                answer.thenApplyAsync(
+                        done -> done.toBuilder()
+                                .setThrottleMs(caller.consumed(done.getSerializedSize()))
+                                .build(),
+                        plane.answers()),
+                observer,
+                plane.answers(),
+                () -> answer.cancel(false));
     }
 
     private CompletableFuture<ReadResponse> read(ReadRequest request) {
@@ -70,5 +92,15 @@ public final class RecordGrpcService extends RecordServiceGrpc.RecordServiceImpl
         return others == null || leader == 0
                 ? calls.read(request)
                 : others.read(leader, request, Context.current().getDeadline());
+    }
+
+    /** A single call has no stream that could be left unread. */
+    private static void refuseWhileAhead(Rights caller, int waitMillis) {
+        if (waitMillis > 0) {
+            throw ErrorReasons.toStatus(StatusMapper.refused(
+                    ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
+                    caller.who().principal() + " is " + waitMillis
+                            + " ms ahead of their quota: wait for as long as throttle_ms says"));
+        }
     }
 }

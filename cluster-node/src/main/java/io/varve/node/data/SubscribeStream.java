@@ -25,6 +25,7 @@ import io.varve.transport.SubscribeBatches;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,8 +49,10 @@ final class SubscribeStream extends ServerCall.Listener<SubscribeRequest> {
     private final StallWatch stall;
     private final Map<Integer, SubscribedPartition> subscriptions = new HashMap<>();
     private final Runnable onEnd;
+    private final Rights caller = Rights.current();
     private final Rights.Topics rights;
     private int owedRequests; // taken from gRPC and not yet asked for again
+    private boolean held; // past its quota: nothing is sent meanwhile
     private boolean halfClosed;
     private boolean closed;
 
@@ -61,7 +64,7 @@ final class SubscribeStream extends ServerCall.Listener<SubscribeRequest> {
         this.mailbox = new StreamLoop<>(plane.workers(), this::send);
         this.stall = new StallWatch(mailbox, limits.stallTimeout(), this::disconnect);
         this.onEnd = () -> onEnd.ended(this);
-        this.rights = Rights.current().toTopics(Operation.OPERATION_READ);
+        this.rights = caller.toTopics(Operation.OPERATION_READ);
     }
 
     /** Told once when the stream is over. */
@@ -73,6 +76,20 @@ final class SubscribeStream extends ServerCall.Listener<SubscribeRequest> {
         call.setOnReadyThreshold(BulkMethods.ON_READY_THRESHOLD_BYTES);
         call.sendHeaders(new Metadata());
         call.request(REQUESTS_AHEAD);
+        hold(caller.consumed(0));
+    }
+
+    private void hold(int millis) {
+        if (millis > 0) {
+            held = true;
+            mailbox.schedule(
+                    () -> {
+                        held = false;
+                        hold(closed ? 0 : caller.consumed(0));
+                        send();
+                    },
+                    TimeUnit.MILLISECONDS.toNanos(millis));
+        }
     }
 
     @Override
@@ -202,7 +219,7 @@ final class SubscribeStream extends ServerCall.Listener<SubscribeRequest> {
     /** Sends what the readers left, as far as the client reads. After the end it only gives buffers back. */
     private void send() {
         boolean sent = false;
-        while (closed || call.isReady()) {
+        while (closed || (!held && call.isReady())) {
             Outgoing next = mailbox.poll();
             if (next == null) {
                 break;
@@ -216,7 +233,7 @@ final class SubscribeStream extends ServerCall.Listener<SubscribeRequest> {
                 next.release();
             }
         }
-        stall.tried(sent, !closed && !mailbox.isEmpty());
+        stall.tried(sent, !closed && !held && !mailbox.isEmpty());
         if (halfClosed && !closed && mailbox.isEmpty()) {
             call.close(Status.OK, new Metadata());
             end();
@@ -232,6 +249,8 @@ final class SubscribeStream extends ServerCall.Listener<SubscribeRequest> {
             endSubscription(subscription.id(), refusal);
         } else if (delivery != null) {
             int bytes = delivery.sizeBytes();
+            int throttleMillis = caller.consumed(bytes);
+            hold(throttleMillis);
             call.sendMessage(new SubscribeBatches(
                     subscription.id(),
                     null,
@@ -239,7 +258,7 @@ final class SubscribeStream extends ServerCall.Listener<SubscribeRequest> {
                     delivery.highWatermark(), // equal while there are no transactions
                     delivery.logStartOffset(),
                     delivery.leaderEpoch(),
-                    0,
+                    throttleMillis,
                     delivery.batches()));
             subscription.consumed(bytes);
         } else if (next.reason() != null) {

@@ -78,6 +78,7 @@ final class GroupCalls {
         ForwardGroupCallRequest.Builder request() {
             return ForwardGroupCallRequest.newBuilder()
                     .setClientId(caller.clientId())
+                    .setPrincipal(caller.principal())
                     .setClientAddress(ByteString.copyFrom(caller.host().getAddress()));
         }
     }

@@ -4,7 +4,13 @@ package io.varve.node.groups;
 import io.grpc.stub.StreamObserver;
 import io.varve.group.Caller;
 import io.varve.group.GroupCoordinator;
+import io.varve.kafka.port.Origin;
+import io.varve.metadata.access.Asker;
+import io.varve.node.access.AccessControl;
+import io.varve.node.access.Proof;
+import io.varve.node.access.Rights;
 import io.varve.node.data.UnaryAnswers;
+import io.varve.node.peer.PeerListener;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardGroupCallRequest;
 import io.varve.proto.internal.v1.ForwardGroupCallResponse;
@@ -19,9 +25,12 @@ import java.util.concurrent.Executor;
 public final class GroupForwardGrpcService extends GroupForwardServiceGrpc.GroupForwardServiceImplBase {
     private final LocalGroups here;
     private final Executor answers;
+    private final AccessControl control;
 
     /** @param answers end the calls: the port between nodes has threads that must not wait */
-    public GroupForwardGrpcService(GroupCoordinator coordinator, Coordinators coordinators, Executor answers) {
+    public GroupForwardGrpcService(
+            GroupCoordinator coordinator, Coordinators coordinators, AccessControl control, Executor answers) {
+        this.control = control;
         this.here = new LocalGroups(coordinator, coordinators);
         this.answers = answers;
     }
@@ -58,13 +67,19 @@ public final class GroupForwardGrpcService extends GroupForwardServiceGrpc.Group
                 .thenApply(ForwardGroupCallResponse.Builder::build);
     }
 
-    private static Caller caller(ForwardGroupCallRequest request) {
+    /** Their call was judged where it arrived; which topics a pattern means for them is decided here. */
+    private Caller caller(ForwardGroupCallRequest request) {
+        InetAddress address = address(request);
+        Proof proof = Proof.of(request.getPrincipal().isEmpty() ? Asker.ANONYMOUS : request.getPrincipal());
+        return Rights.of(control, proof, new Origin(PeerListener.ENDPOINT, address.getHostAddress()))
+                .asCaller(request.getClientId(), address);
+    }
+
+    private static InetAddress address(ForwardGroupCallRequest request) {
         try {
-            return new Caller(
-                    request.getClientId(),
-                    InetAddress.getByAddress(request.getClientAddress().toByteArray()));
+            return InetAddress.getByAddress(request.getClientAddress().toByteArray());
         } catch (UnknownHostException e) { // neither 4 nor 16 bytes
-            return new Caller(request.getClientId(), InetAddress.getLoopbackAddress());
+            return InetAddress.getLoopbackAddress();
         }
     }
 }

@@ -82,7 +82,7 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
 
     private static Caller caller() {
         RequestContext context = RequestContext.current();
-        return new Caller(context.clientId(), context.address());
+        return Rights.current().asCaller(context.clientId(), context.address());
     }
 
     private static GroupCalls.Asker asker() {
@@ -109,7 +109,7 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
 
     @Override
     public void fetchOffsets(FetchOffsetsRequest request, StreamObserver<FetchOffsetsResponse> observer) {
-        send(calls.fetch(asker(), request), observer);
+        send(calls.fetch(asker(), request).thenApply(new VisibleTopics(Rights.current())::of), observer);
     }
 
     @Override
@@ -148,7 +148,9 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
 
     private CompletableFuture<List<GroupDescription>> describe(DescribeGroupsRequest request) {
         GroupCalls.Asker asker = asker();
+        VisibleTopics visible = new VisibleTopics(Rights.current());
         return calls.describe(asker, request)
+                .thenApply(groups -> groups.stream().map(visible::of).toList())
                 .thenCompose(groups -> request.getIncludeLag()
                         ? lags.fill(groups, asker.deadline())
                         : CompletableFuture.completedFuture(groups));

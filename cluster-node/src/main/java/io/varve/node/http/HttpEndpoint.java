@@ -5,6 +5,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +17,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code /health/live}, {@code /health/ready} (200 or 503, with the reasons as JSON) and {@code /metrics} (Prometheus
@@ -23,6 +26,7 @@ import java.util.function.Supplier;
 public final class HttpEndpoint implements AutoCloseable {
 
     private static final int QUEUED_REQUESTS = 64;
+    private static final int BACKLOG = 16;
 
     static {
         // Somebody who sends or reads one byte a minute may not keep a thread (seconds).
@@ -32,12 +36,16 @@ public final class HttpEndpoint implements AutoCloseable {
 
     private final HttpServer server;
     private final ExecutorService threads;
+    private final @Nullable HttpSecurity security; // null: open
     private final NodeHealth health;
     private final Supplier<String> metrics;
     private final ObjectMapper json = new ObjectMapper();
 
-    private HttpEndpoint(InetSocketAddress bind, NodeHealth health, Supplier<String> metrics) throws IOException {
-        this.server = HttpServer.create(bind, 16);
+    private HttpEndpoint(
+            InetSocketAddress bind, @Nullable HttpSecurity security, NodeHealth health, Supplier<String> metrics)
+            throws IOException {
+        this.server = server(bind, security);
+        this.security = security;
         this.health = health;
         this.metrics = metrics;
         this.threads =
@@ -52,10 +60,20 @@ public final class HttpEndpoint implements AutoCloseable {
         server.createContext("/metrics", get(this::metrics));
     }
 
+    private static HttpServer server(InetSocketAddress bind, @Nullable HttpSecurity security) throws IOException {
+        if (security == null) {
+            return HttpServer.create(bind, BACKLOG);
+        }
+        HttpsServer server = HttpsServer.create(bind, BACKLOG);
+        server.setHttpsConfigurator(new HttpsConfigurator(security.tls()));
+        return server;
+    }
+
     /** Binds and answers from now on; throws BindException if the address is taken. */
-    public static HttpEndpoint start(InetSocketAddress bind, NodeHealth health, Supplier<String> metrics)
+    public static HttpEndpoint start(
+            InetSocketAddress bind, @Nullable HttpSecurity security, NodeHealth health, Supplier<String> metrics)
             throws IOException {
-        HttpEndpoint endpoint = new HttpEndpoint(bind, health, metrics);
+        HttpEndpoint endpoint = new HttpEndpoint(bind, security, health, metrics);
         endpoint.server.start();
         return endpoint;
     }
@@ -79,10 +97,22 @@ public final class HttpEndpoint implements AutoCloseable {
         sendJson(
                 exchange,
                 problems.isEmpty(),
-                Map.of("ready", problems.isEmpty(), "problems", problems, "warnings", health.warnings()));
+                mayKnow(exchange)
+                        ? Map.of("ready", problems.isEmpty(), "problems", problems, "warnings", health.warnings())
+                        : Map.of("ready", problems.isEmpty()));
+    }
+
+    /** Names of topics, nodes and files. */
+    private boolean mayKnow(HttpExchange exchange) {
+        return security == null || security.isToken(exchange.getRequestHeaders().getFirst("Authorization"));
     }
 
     private void metrics(HttpExchange exchange) throws IOException {
+        if (!mayKnow(exchange)) {
+            exchange.getResponseHeaders().set("WWW-Authenticate", "Bearer");
+            send(exchange, 401, "text/plain", "metrics need the bearer token in this node's http.token.file\n");
+            return;
+        }
         send(exchange, 200, "text/plain; version=0.0.4; charset=utf-8", metrics.get());
     }
 

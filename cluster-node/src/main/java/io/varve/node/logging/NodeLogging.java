@@ -13,6 +13,7 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 import io.varve.node.access.AuditLog;
 import io.varve.node.config.IdentityConfig;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,6 +27,7 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
 
     private static final String NODE_PROPERTY = "node";
     private static final int QUEUED_LINES = 8192;
+    private static final LongAdder DROPPED_AUDIT_LINES = new LongAdder();
 
     @Override
     public ExecutionStatus configure(LoggerContext context) {
@@ -40,7 +42,16 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
         console.setContext(context);
         console.setEncoder(encoder);
         console.start();
-        var queue = new AsyncAppender();
+        var queue = new AsyncAppender() {
+            @Override
+            protected synchronized void append(ILoggingEvent line) {
+                if (getRemainingCapacity() > 0) {
+                    super.append(line);
+                } else if (line.getLoggerName().equals(AuditLog.NAME)) {
+                    DROPPED_AUDIT_LINES.increment();
+                }
+            }
+        };
         queue.setContext(context);
         queue.setName("standard output");
         queue.setQueueSize(QUEUED_LINES);
@@ -71,6 +82,10 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
         if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
             context.getLogger("org.apache.ratis.server.RaftServer$Division").setLevel(Level.OFF);
         }
+    }
+
+    public static long droppedAuditLines() {
+        return DROPPED_AUDIT_LINES.sum();
     }
 
     /** Writes out what is queued; nothing is logged afterwards. */

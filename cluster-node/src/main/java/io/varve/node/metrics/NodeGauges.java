@@ -4,6 +4,7 @@ package io.varve.node.metrics;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.varve.node.logging.NodeLogging;
 import io.varve.node.partition.MetadataFollower;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.Scrubber;
@@ -12,6 +13,7 @@ import io.varve.storage.Chunk;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.function.DoubleSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
 
 /** Numbers of the node as a whole. */
@@ -74,6 +76,29 @@ public final class NodeGauges {
                 "periodic tasks (retention, compaction, checks, ...) that failed when they last ran",
                 tasks::failing);
         count(registry, "varve.task.failures", "runs of periodic tasks that failed", tasks, TaskHealth::failures);
+    }
+
+    public static void bindAccess(
+            MeterRegistry registry, LongSupplier refusedConnections, LongSupplier uncheckedCalls) {
+        // Meters keep what they count weakly, and how they count it for good.
+        count(
+                registry,
+                "varve.connections.refused",
+                "connections that were closed for connections.per.address",
+                registry,
+                any -> refusedConnections.getAsLong());
+        count(
+                registry,
+                "varve.unchecked.calls",
+                "calls that were ended for answering without a look at the caller's rights: a defect",
+                registry,
+                any -> uncheckedCalls.getAsLong());
+        count(
+                registry,
+                "varve.audit.lines.dropped",
+                "lines of the audit log that standard output did not take in time",
+                registry,
+                any -> NodeLogging.droppedAuditLines());
     }
 
     public static void bindChunks(MeterRegistry registry) {

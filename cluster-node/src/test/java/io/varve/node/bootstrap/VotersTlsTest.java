@@ -8,6 +8,7 @@ import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import io.varve.node.config.NetworkConfig;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.config.SecurityConfig;
 import io.varve.transport.PeerTls.Mode;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,8 +50,7 @@ class VotersTlsTest {
                 old.peerAdvertised(),
                 old.raftBind(),
                 old.httpBind(),
-                old.tlsDirectory(),
-                mode);
+                new SecurityConfig(false, old.security().tlsDirectory(), mode, null, null, 0));
         return new NodeConfig(
                 config.identity(),
                 config.storage(),
@@ -68,7 +68,7 @@ class VotersTlsTest {
                 .addSanIpAddress("127.0.0.1")
                 .addSanUriName("varve:node:" + config.identity().id())
                 .buildIssuedBy(authority);
-        Path place = Files.createDirectories(config.network().tlsDirectory());
+        Path place = Files.createDirectories(config.network().security().tlsDirectory());
         Files.writeString(place.resolve("tls.crt"), made.getCertificatePathPEM());
         Files.writeString(place.resolve("tls.key"), made.getPrivateKeyPEM());
         Files.writeString(place.resolve("ca.crt"), authority.getCertificatePEM());

@@ -67,8 +67,8 @@ class ConfigReaderTest {
 
         assertThat(yaml.network().listeners()).extracting(ListenerConfig::tls).containsExactly(true, false);
         assertThat(yaml.network().listeners()).isEqualTo(text.network().listeners());
-        assertThat(yaml.network().tlsDirectory()).isEqualTo(Path.of("/etc/varve/tls"));
-        assertThat(text.network().tlsDirectory()).isEqualTo(Path.of("/var/lib/varve/tls"));
+        assertThat(yaml.network().security().tlsDirectory()).isEqualTo(Path.of("/etc/varve/tls"));
+        assertThat(text.network().security().tlsDirectory()).isEqualTo(Path.of("/var/lib/varve/tls"));
         assertThat(problems(MINIMAL + "listeners: \"a=127.0.0.1:1?ssl=on\"\n"))
                 .singleElement()
                 .asString()
@@ -85,7 +85,8 @@ class ConfigReaderTest {
         HostPort kafka = new HostPort("127.0.0.1", 9092);
 
         assertThat(yaml.network().listeners())
-                .contains(new ListenerConfig("kafka", ListenerConfig.Protocol.KAFKA, kafka, kafka, true, false, false));
+                .contains(new ListenerConfig(
+                        "kafka", ListenerConfig.Protocol.KAFKA, kafka, kafka, true, false, false, null));
         assertThat(problems(MINIMAL + "listeners: [{protocol: amqp, bind: \"127.0.0.1:1\"}]\n"))
                 .singleElement()
                 .asString()

@@ -23,7 +23,7 @@ class HttpEndpointTest {
     @BeforeEach
     void start() throws IOException {
         endpoint = HttpEndpoint.start(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), health, () -> "varve_up 1\n");
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null, health, () -> "varve_up 1\n");
     }
 
     @AfterEach

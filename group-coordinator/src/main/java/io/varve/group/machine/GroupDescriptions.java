@@ -66,7 +66,7 @@ final class GroupDescriptions {
                 .setEpoch(member.memberEpoch())
                 .addAllSubscribedTopics(
                         member.subscribedTopicNames().stream().sorted().toList())
-                .setTopicPattern(member.subscribedTopicRegex() == null ? "" : member.subscribedTopicRegex())
+                .setTopicPattern(ReadablePatterns.asked(member.subscribedTopicRegex()))
                 .addAllAssigned(partitions(member.assignment()))
                 .addAllTarget(partitions(member.targetAssignment()))
                 .build();

@@ -60,6 +60,7 @@ public final class KafkaGroups implements StateMachine {
     private final String name;
     private final SnapshotRegistry snapshots = new SnapshotRegistry(new LogContext());
     private final GroupCoordinatorShard groups;
+    private final ReadablePatterns patterns = new ReadablePatterns(snapshots);
     /** Topics in which some group may have a position, by what they were called. */
     private final Map<Uuid, String> read = new HashMap<>();
 
@@ -107,6 +108,7 @@ public final class KafkaGroups implements StateMachine {
 
     private void replay(long offset, CoordinatorRecord record) {
         groups.replay(offset, NO_PRODUCER, NO_PRODUCER_EPOCH, record);
+        patterns.replay(record);
         if (record.value() != null
                 && record.value().message() instanceof OffsetCommitValue position
                 && record.key() instanceof org.apache.kafka.coordinator.group.generated.OffsetCommitKey key) {
@@ -187,7 +189,8 @@ public final class KafkaGroups implements StateMachine {
     CoordinatorResult<ConsumerGroupHeartbeatResponseData, CoordinatorRecord> heartbeat(
             KafkaCaller caller, ConsumerGroupHeartbeatRequestData request) {
         try {
-            return groups.consumerGroupHeartbeat(caller, request);
+            return groups.consumerGroupHeartbeat(
+                    caller, patterns.narrowed(request, caller.caller().mayRead(), topics.view()));
         } catch (NoSuchElementException e) {
             throw Errors.COORDINATOR_LOAD_IN_PROGRESS.exception(
                     "members of the classic protocol are just forming this group");

@@ -42,6 +42,12 @@ class AccessIT {
             Varve billing = anybody.with("VARVE_USER", "billing").with("VARVE_PASSWORD", "pw");
             assertThat(text(billing.ok("user", "whoami"))).isEqualTo("billing\n");
 
+            assertThat(text(owner.ok("user", "whoami", "-b", files.bootstrap())))
+                    .doesNotContain("OWNER");
+            assertThat(admin.run("acl", "deny", "billing", "all", "cluster", "--from", "10.0.0.0/8")
+                            .err())
+                    .contains("one address");
+
             // What would be refused is seen before it is.
             admin.ok("acl", "mode", "observe");
             anybody.ok("topic", "describe", "payments");

@@ -47,6 +47,25 @@ class SecureLocalIT {
         assertThat(nameless.exitCode()).isEqualTo(DENIED);
         assertThat(nameless.err()).contains("SASL_AUTHENTICATION_FAILED", "--user");
 
+        // A key that never travels, and a profile for it.
+        varve.ok("cert", "request", "billing", "--dir", "own");
+        varve.ok("cert", "sign", "own/tls.csr", "--dir", ".varve/local/login", "-y");
+        varve.ok(
+                "profile",
+                "create",
+                "billing",
+                "-b",
+                "localhost:" + port,
+                "--ca",
+                ".varve/local/login/ca.crt",
+                "--cert",
+                ".varve/local/login/client-billing/tls.crt",
+                "--key",
+                "own/tls.key");
+        varve.ok("profile", "use", "billing");
+        assertThat(varve.run("consume", "secrets").err()).contains("User:CN=billing may not");
+        assertThat(stranger.run("cert", "status", "--profile", "local").text()).contains("by one authority");
+
         // Whoever reads the disk of any node comes in through that node.
         assertThat(new String(varve.ok("user", "list", "--owner", ".varve/local/node-2/data"), UTF_8))
                 .contains("admin");

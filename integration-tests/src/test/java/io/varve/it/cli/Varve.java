@@ -43,7 +43,14 @@ final class Varve {
     /** Commands with this directory as their current one. */
     static Varve in(Path workDirectory) {
         // The build that runs this test has just made the jars: a build inside it would fight with it.
-        return new Varve(launcher(), workDirectory, Map.of("VARVE_BUILD", "never"));
+        return new Varve(
+                launcher(),
+                workDirectory,
+                Map.of(
+                        "VARVE_BUILD",
+                        "never",
+                        "XDG_CONFIG_HOME",
+                        workDirectory.resolve("config").toString()));
     }
 
     static Path launcher() {

@@ -93,7 +93,7 @@ public final class Metadata implements Handler<MetadataRequestData> {
         if (!told.isEmpty() && !call.permissions().may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, told)) {
             return new MetadataResponseTopic()
                     .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())
-                    .setName(byId && version >= 12 ? null : told)
+                    .setName(byId && version >= 12 ? null : name)
                     .setTopicId(byId ? asked.topicId() : Uuid.ZERO_UUID);
         }
         if (found.isPresent()) {

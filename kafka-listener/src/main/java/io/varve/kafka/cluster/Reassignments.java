@@ -65,12 +65,15 @@ public final class Reassignments {
             call.answer(answer(answers));
             return;
         }
-        call.answer(node.administration().alterReassignments(wanted.build()).thenApply(done -> {
-            done.getResultsList()
-                    .forEach(result -> answers.computeIfAbsent(result.getTopic(), name -> new ArrayList<>())
-                            .add(answer(result)));
-            return answer(answers);
-        }));
+        call.answer(node.administration()
+                .by(call.permissions())
+                .alterReassignments(wanted.build())
+                .thenApply(done -> {
+                    done.getResultsList()
+                            .forEach(result -> answers.computeIfAbsent(result.getTopic(), name -> new ArrayList<>())
+                                    .add(answer(result)));
+                    return answer(answers);
+                }));
     }
 
     /** What only clients of this protocol can want, and is not done. */

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
@@ -101,7 +102,7 @@ public final class GroupLists {
                         request.groupIds(),
                         group -> groups.read(
                                         GroupSettings.partitionOf(group), KafkaPositions.describeNew(List.of(group)))
-                                .thenApply(found -> found.get(0)),
+                                .thenApply(found -> visible(call, found.get(0))),
                         (group, error) -> new ConsumerGroupDescribeResponseData.DescribedGroup()
                                 .setGroupId(group)
                                 .setErrorCode(error.code()))
@@ -111,6 +112,22 @@ public final class GroupLists {
                     }
                     return new ConsumerGroupDescribeResponseData().setGroups(found);
                 }));
+    }
+
+    /** As Kafka has it: all of a group, or nothing. */
+    private static ConsumerGroupDescribeResponseData.DescribedGroup visible(
+            Call call, ConsumerGroupDescribeResponseData.DescribedGroup group) {
+        boolean seesAll = group.members().stream()
+                .flatMap(member -> Stream.concat(
+                        member.subscribedTopicNames().stream(),
+                        Stream.of(member.assignment(), member.targetAssignment())
+                                .flatMap(some -> some.topicPartitions().stream())
+                                .map(topic -> topic.topicName())))
+                .allMatch(call.permissions()::seesTopic);
+        if (!seesAll) {
+            throw Errors.TOPIC_AUTHORIZATION_FAILED.exception();
+        }
+        return group;
     }
 
     private void delete(Call call, DeleteGroupsRequestData request) {

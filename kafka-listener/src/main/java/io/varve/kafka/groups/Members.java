@@ -5,6 +5,7 @@ import io.varve.group.Caller;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.machine.KafkaCaller;
 import io.varve.group.machine.KafkaMembers;
+import io.varve.kafka.port.Entrance;
 import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.Call;
@@ -50,7 +51,9 @@ public final class Members {
     }
 
     static KafkaCaller caller(Call call) {
-        return new KafkaCaller(new Caller(call.clientId(), call.host()), call.key(), call.version());
+        Entrance.Permissions may = call.permissions();
+        Caller caller = new Caller(call.clientId(), call.host(), may.who().principal(), may::getsByPattern);
+        return new KafkaCaller(caller, call.key(), call.version());
     }
 
     static void check(String group) {

@@ -25,9 +25,11 @@ public final class Positions {
     private static final short WITH_IDS = 10; // from this version on, of both keys
     private static final short MANY_GROUPS = 8;
 
+    private final KafkaNode node;
     private final GroupCoordinator groups;
 
     public Positions(KafkaNode node) {
+        this.node = node;
         this.groups = node.groups();
     }
 
@@ -46,13 +48,22 @@ public final class Positions {
     private void fetch(Call call, OffsetFetchRequestData request) {
         List<OffsetFetchRequestGroup> asked =
                 call.version() >= MANY_GROUPS ? request.groups() : List.of(onlyGroup(request));
-        List<CompletableFuture<OffsetFetchResponseGroup>> answers =
-                asked.stream().map(group -> positions(call.version(), group)).toList();
+        List<CompletableFuture<OffsetFetchResponseGroup>> answers = asked.stream()
+                .map(group -> positions(call.version(), group).thenApply(all -> visible(call, all)))
+                .toList();
         call.answer(CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenApply(done -> new OffsetFetchResponse.Builder(
                                 answers.stream().map(CompletableFuture::join).toList())
                         .build(call.version())
                         .data()));
+    }
+
+    /** Who asks for all positions learns nothing of topics that are hidden from them. */
+    private OffsetFetchResponseGroup visible(Call call, OffsetFetchResponseGroup all) {
+        return all.setTopics(all.topics().stream()
+                .filter(topic -> call.permissions()
+                        .seesTopic(topic.name().isEmpty() ? node.topicName(topic.topicId()) : topic.name()))
+                .toList());
     }
 
     private static OffsetFetchRequestGroup onlyGroup(OffsetFetchRequestData request) {

@@ -27,6 +27,10 @@ import java.util.concurrent.CompletableFuture;
  * when nothing at all could be done.
  */
 public interface Administration {
+
+    /** The same in the name of somebody who was found to have the right: the metadata log says who it was. */
+    Administration by(Entrance.Permissions who);
+
     CompletableFuture<CreateTopicsResponse> createTopics(CreateTopicsRequest request);
 
     CompletableFuture<DeleteTopicsResponse> deleteTopics(DeleteTopicsRequest request);

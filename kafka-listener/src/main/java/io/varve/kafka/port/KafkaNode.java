@@ -2,10 +2,13 @@
 package io.varve.kafka.port;
 
 import io.varve.group.GroupCoordinator;
+import io.varve.kafka.wire.Ids;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.TopicImage;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
 
 /**
  * The node that a listener belongs to. *Thread-safe.*
@@ -21,4 +24,10 @@ public record KafkaNode(
         Administration administration,
         GroupCoordinator groups,
         Supplier<CompletableFuture<Void>> groupsReady,
-        Entrance entrance) {}
+        Entrance entrance) {
+
+    /** Empty if there is no such topic. */
+    public String topicName(Uuid topic) {
+        return image.get().topic(Ids.ours(topic)).map(TopicImage::name).orElse("");
+    }
+}

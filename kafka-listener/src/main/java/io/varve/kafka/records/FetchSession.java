@@ -152,11 +152,11 @@ final class FetchSession implements KafkaConnection.State {
         }
         if ((bytes > 0 && bytes >= request.minBytes()) || ((failed || timeUp) && allHeard)) {
             open = null;
-            call.answer(answer(call.version()));
+            call.answer(answer(call));
         }
     }
 
-    private FetchResponseData answer(short version) {
+    private FetchResponseData answer(Call call) {
         FetchResponseData answer = new FetchResponseData();
         int left = request.maxBytes();
         boolean empty = true;
@@ -166,7 +166,7 @@ final class FetchSession implements KafkaConnection.State {
                     new FetchableTopicResponse().setTopic(named.topic()).setTopicId(named.topicId());
             answer.responses().add(topic);
             for (Asked one : asked.get(i)) {
-                PartitionData data = numbers(one, version);
+                PartitionData data = numbers(one, call.version());
                 topic.partitions().add(data);
                 StoredRecords records = one.position == null || data.errorCode() != Errors.NONE.code()
                         ? null
@@ -179,7 +179,7 @@ final class FetchSession implements KafkaConnection.State {
             }
         }
         asked = List.of();
-        return answer;
+        return answer.setThrottleTimeMs(call.permissions().consumed((long) request.maxBytes() - left));
     }
 
     private PartitionData numbers(Asked one, short version) {

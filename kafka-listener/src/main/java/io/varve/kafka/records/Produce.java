@@ -84,6 +84,7 @@ public final class Produce implements Handler<ProduceRequestData> {
         private final int timeoutMs;
         private final ProduceResponseData message = new ProduceResponseData();
         private final AtomicInteger missing = new AtomicInteger(1); // one for whoever still hands out batches
+        private int quotaMillis; // written by whoever hands out batches, before it counts as done
         private volatile boolean failed; // volatile: set by any thread that completes a batch, read by the last one
 
         Answer(Call call, Acks acks, int timeoutMs) {
@@ -132,6 +133,7 @@ public final class Produce implements Handler<ProduceRequestData> {
             int size = batch.readableBytes();
             ByteBuf copy = call.connection().network().allocator().directBuffer(size, size);
             copy.writeBytes(batch);
+            quotaMillis = call.permissions().produced(size);
             records.append(
                     new ProduceBatch(0, topic, result.index(), Append.ANY_EPOCH, acks, timeoutMs, copy),
                     done -> {
@@ -184,7 +186,7 @@ public final class Produce implements Handler<ProduceRequestData> {
             }
             if (acks != Acks.ACKS_NONE) {
                 int throttle = records.throttleMillis();
-                call.answer(message.setThrottleTimeMs(throttle));
+                call.answer(message.setThrottleTimeMs(Math.max(throttle, quotaMillis)));
                 call.connection().execute(() -> call.connection().hold(throttle));
             } else {
                 call.finishSilently();

@@ -90,7 +90,7 @@ public final class Acls {
             added.add(rule(CreateAclsRequest.aclBinding(one)));
         }
         call.answer(node.entrance()
-                .change(call.permissions().who(), new ChangeRules(added, List.of()))
+                .change(call.permissions(), new ChangeRules(added, List.of()))
                 .handle((done, failure) -> {
                     AclCreationResult result = new AclCreationResult();
                     if (failure != null) {
@@ -119,7 +119,7 @@ public final class Acls {
         List<AccessRule> removed =
                 found.stream().flatMap(List::stream).distinct().toList();
         call.answer(node.entrance()
-                .change(call.permissions().who(), new ChangeRules(List.of(), removed))
+                .change(call.permissions(), new ChangeRules(List.of(), removed))
                 .handle((done, failure) -> {
                     Errors error = failure == null ? Errors.NONE : Codes.error(failure);
                     return new DeleteAclsResponseData()

@@ -95,7 +95,7 @@ public final class ScramUsers {
         List<CompletableFuture<AlterUserScramCredentialsResult>> results = names.stream()
                 .map(name -> node.entrance()
                         .change(
-                                call.permissions().who(),
+                                call.permissions(),
                                 new SetUser(
                                         name,
                                         Optional.empty(),

@@ -62,7 +62,7 @@ public final class AlterConfigs {
                         false,
                         topic -> ConfigChanges.replace(topic, List.copyOf(one.configs()))))
                 .toList();
-        call.answer(alter(wanted, request.validateOnly())
+        call.answer(alter(call, wanted, request.validateOnly())
                 .thenApply(results -> new AlterConfigsResponseData()
                         .setResponses(results.stream()
                                 .map(result -> new AlterConfigsResponseData.AlterConfigsResourceResponse()
@@ -81,7 +81,7 @@ public final class AlterConfigs {
                         clearsThrottle(one),
                         topic -> ConfigChanges.change(topic, List.copyOf(one.configs()))))
                 .toList();
-        call.answer(alter(wanted, request.validateOnly())
+        call.answer(alter(call, wanted, request.validateOnly())
                 .thenApply(results -> new IncrementalAlterConfigsResponseData()
                         .setResponses(results.stream()
                                 .map(result -> new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
@@ -101,7 +101,7 @@ public final class AlterConfigs {
                                 && config.configOperation() == AlterConfigOp.OpType.DELETE.id());
     }
 
-    private CompletableFuture<List<Result>> alter(List<Wanted> wanted, boolean validateOnly) {
+    private CompletableFuture<List<Result>> alter(Call call, List<Wanted> wanted, boolean validateOnly) {
         List<Result> results = new ArrayList<>();
         AlterTopicConfigsRequest.Builder changes =
                 AlterTopicConfigsRequest.newBuilder().setValidateOnly(validateOnly);
@@ -124,15 +124,18 @@ public final class AlterConfigs {
         if (changes.getChangesCount() == 0) {
             return CompletableFuture.completedFuture(results);
         }
-        return node.administration().alterConfigs(changes.build()).thenApply(done -> {
-            done.getResultsList()
-                    .forEach(result -> results.add(new Result(
-                            ConfigResource.Type.TOPIC.id(),
-                            result.getTopic(),
-                            result.hasError() ? Codes.of(result.getError()) : Errors.NONE,
-                            result.hasError() ? Codes.sentence(result.getError()) : null)));
-            return results;
-        });
+        return node.administration()
+                .by(call.permissions())
+                .alterConfigs(changes.build())
+                .thenApply(done -> {
+                    done.getResultsList()
+                            .forEach(result -> results.add(new Result(
+                                    ConfigResource.Type.TOPIC.id(),
+                                    result.getTopic(),
+                                    result.hasError() ? Codes.of(result.getError()) : Errors.NONE,
+                                    result.hasError() ? Codes.sentence(result.getError()) : null)));
+                    return results;
+                });
     }
 
     private TopicImage topic(Wanted one) {

@@ -36,6 +36,7 @@ public final class CreatePartitions implements Handler<CreatePartitionsRequestDa
                 .setValidateOnly(request.validateOnly())
                 .build();
         call.answer(node.administration()
+                .by(call.permissions())
                 .createPartitions(wanted)
                 .thenApply(done -> new CreatePartitionsResponseData()
                         .setResults(done.getResultsList().stream()

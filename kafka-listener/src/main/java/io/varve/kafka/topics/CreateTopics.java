@@ -58,10 +58,13 @@ public final class CreateTopics implements Handler<CreateTopicsRequestData> {
             call.answer(answer);
             return;
         }
-        call.answer(node.administration().createTopics(wanted.build()).thenApply(done -> {
-            done.getResultsList().forEach(result -> answer.topics().add(result(result)));
-            return answer;
-        }));
+        call.answer(node.administration()
+                .by(call.permissions())
+                .createTopics(wanted.build())
+                .thenApply(done -> {
+                    done.getResultsList().forEach(result -> answer.topics().add(result(result)));
+                    return answer;
+                }));
     }
 
     private static NewTopic translate(CreatableTopic topic) {

@@ -48,16 +48,19 @@ public final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
             call.answer(answer);
             return;
         }
-        call.answer(node.administration().deleteRecords(wanted.build()).thenApply(done -> {
-            done.getResultsList()
-                    .forEach(result -> add(
-                            answer,
-                            result.getTopic(),
-                            result.getPartition(),
-                            result.getLogStartOffset(),
-                            result.hasError() ? Codes.of(result.getError()) : Errors.NONE));
-            return answer;
-        }));
+        call.answer(node.administration()
+                .by(call.permissions())
+                .deleteRecords(wanted.build())
+                .thenApply(done -> {
+                    done.getResultsList()
+                            .forEach(result -> add(
+                                    answer,
+                                    result.getTopic(),
+                                    result.getPartition(),
+                                    result.getLogStartOffset(),
+                                    result.hasError() ? Codes.of(result.getError()) : Errors.NONE));
+                    return answer;
+                }));
     }
 
     /** Only a leader knows which offsets there are. */

@@ -62,10 +62,13 @@ public final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
             call.answer(answer);
             return;
         }
-        call.answer(node.administration().deleteTopics(wanted.build()).thenApply(done -> {
-            done.getResultsList().forEach(result -> answer.responses().add(result(image, result)));
-            return answer;
-        }));
+        call.answer(node.administration()
+                .by(call.permissions())
+                .deleteTopics(wanted.build())
+                .thenApply(done -> {
+                    done.getResultsList().forEach(result -> answer.responses().add(result(image, result)));
+                    return answer;
+                }));
     }
 
     private static DeletableTopicResult refused(DeleteTopicState topic, Errors error, String why) {

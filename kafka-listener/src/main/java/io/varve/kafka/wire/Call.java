@@ -19,6 +19,7 @@ public final class Call {
     private final int correlationId;
     private final String clientId;
     private final int sizeBytes;
+    private final Entrance.Permissions permissions;
     private boolean done; // confined to the event loop, as all below
     private @Nullable ApiMessage answer;
 
@@ -35,6 +36,7 @@ public final class Call {
         this.correlationId = correlationId;
         this.clientId = clientId;
         this.sizeBytes = sizeBytes;
+        this.permissions = connection.login().permissions().during(request.apiKey().name);
     }
 
     public KafkaConnection connection() {
@@ -51,7 +53,7 @@ public final class Call {
 
     /** What the client may do. Any thread. */
     public Entrance.Permissions permissions() {
-        return connection.login().permissions();
+        return permissions;
     }
 
     public String clientId() {

@@ -35,6 +35,7 @@ public final class KafkaConnection implements FrameHandler {
     private static final int WAITING_MAX = 64;
 
     private static final long WAITING_BYTES_MAX = 16 << 20;
+    private static final int STRANGERS_BYTES_MAX = 16 << 10;
     private static final long IDLE_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
     /** Room for what is produced, shared by all clients of the node. */
@@ -63,7 +64,7 @@ public final class KafkaConnection implements FrameHandler {
     private long waitingBytes;
     private long lastNanos = System.nanoTime();
     private boolean waitsForRoom;
-    private boolean held; // was asked to wait, and is not read meanwhile
+    private int holds; // times that it was asked to wait, and that are not over: it is not read meanwhile
     private boolean beginning; // a request is being begun: its answer may come at once
     private boolean closed;
 
@@ -74,15 +75,19 @@ public final class KafkaConnection implements FrameHandler {
      * @param isPrivate whether nobody on the way can read along
      * @param mustLogIn whether clients have to say who they are
      */
-    public record Door(Entrance entrance, Function<Uuid, String> topicNames, boolean isPrivate, boolean mustLogIn) {}
+    public record Door(
+            Entrance entrance,
+            String listener,
+            Function<Uuid, String> topicNames,
+            boolean isPrivate,
+            boolean mustLogIn) {}
 
     public KafkaConnection(FrameConnection connection, Apis apis, Door door, Room room, Traffic traffic) {
         this.connection = connection;
         this.apis = apis;
         this.room = room;
         this.traffic = traffic;
-        InetAddress from = connection.remoteAddress();
-        this.login = new Login(door.entrance(), from, door.isPrivate() || from.isLoopbackAddress(), door.mustLogIn());
+        this.login = new Login(door, connection);
         this.topicNames = door.topicNames();
         connection.schedule(this::closeIfIdle, IDLE_MILLIS);
     }
@@ -137,13 +142,14 @@ public final class KafkaConnection implements FrameHandler {
         return closed;
     }
 
-    /** Reads nothing more for so long: the node cannot keep up. */
+    /** Reads nothing more for so long: the node cannot keep up, or the client is past its quota. */
     public void hold(int millis) {
-        if (millis > 0 && !held) {
-            held = true;
+        if (millis > 0) {
+            holds++;
             connection.schedule(
                     () -> {
-                        held = false;
+                        holds--;
+                        beginNext();
                         readMore();
                     },
                     millis);
@@ -151,6 +157,15 @@ public final class KafkaConnection implements FrameHandler {
     }
 
     // ---- requests
+
+    /** Parsed, a frame is many times its size. */
+    @Override
+    public String refusal(int length) {
+        String missing = length > STRANGERS_BYTES_MAX ? login.refusal(ApiKeys.PRODUCE) : "";
+        return missing.isEmpty()
+                ? ""
+                : "a frame of " + length + " bytes, the limit is " + STRANGERS_BYTES_MAX + " while " + missing;
+    }
 
     @Override
     public void onFrame(ByteBuf frame) {
@@ -166,7 +181,16 @@ public final class KafkaConnection implements FrameHandler {
     }
 
     private void beginNext() {
-        while (!closed && !beginning && connection.isWritable() && !frames.isEmpty() && mayBegin(frames.element())) {
+        while (!closed
+                && !beginning
+                && holds == 0
+                && connection.isWritable()
+                && !frames.isEmpty()
+                && mayBegin(frames.element())) {
+            hold(owedMillis(frames.element()));
+            if (holds > 0) {
+                return;
+            }
             ByteBuf frame = frames.remove();
             beginning = true;
             try {
@@ -180,6 +204,18 @@ public final class KafkaConnection implements FrameHandler {
             }
             writeAnswers();
         }
+    }
+
+    /** A quota is owed by the user, whichever connection has used it up. */
+    private int owedMillis(ByteBuf next) {
+        int key = next.readableBytes() < Short.BYTES ? -1 : next.getShort(next.readerIndex());
+        if (key != ApiKeys.PRODUCE.id && key != ApiKeys.FETCH.id) {
+            return 0;
+        }
+        login.lookAtCertificate();
+        return key == ApiKeys.PRODUCE.id
+                ? login.permissions().produced(0)
+                : login.permissions().consumed(0);
     }
 
     private boolean mayBegin(ByteBuf next) {
@@ -212,16 +248,16 @@ public final class KafkaConnection implements FrameHandler {
         }
         AbstractRequest request = AbstractRequest.parseRequest(api.key(), version, in).request;
         String clientId = header.clientId() == null ? "" : header.clientId();
-        Call call = new Call(this, request, in, header.correlationId(), clientId, size);
-        if (!login.mayAsk(api.key())) {
-            connection.refuse(
-                    "it asks for " + api.key() + " before it says who it is, which this listener wants to know");
+        String missing = login.refusal(api.key());
+        if (!missing.isEmpty()) {
+            connection.refuse("it asks for " + api.key() + ", but " + missing);
             return;
         }
+        Call call = new Call(this, request, in, header.correlationId(), clientId, size);
         calls.add(call);
         traffic.begun(api.key().name, in.batchBytes());
         try {
-            Errors refusal = Needs.refusal(api.key(), request.data(), login.permissions(), topicNames);
+            Errors refusal = Needs.refusal(api.key(), request.data(), call.permissions(), topicNames);
             if (refusal == Errors.NONE) {
                 api.handler().handle(call, request.data());
             } else {
@@ -286,7 +322,7 @@ public final class KafkaConnection implements FrameHandler {
         boolean fits = calls.size() + frames.size() < WAITING_MAX
                 && waitingBytes < WAITING_BYTES_MAX
                 && connection.isWritable()
-                && !held;
+                && holds == 0;
         if (fits && !room.isThere()) {
             fits = false;
             if (!waitsForRoom) {
@@ -321,6 +357,7 @@ public final class KafkaConnection implements FrameHandler {
     @Override
     public void onClosed() {
         closed = true;
+        login.close();
         frames.forEach(ByteBuf::release);
         frames.clear();
         calls.forEach(call -> traffic.ended(call.key().name, 0, false));

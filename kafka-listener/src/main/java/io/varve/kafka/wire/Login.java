@@ -3,31 +3,26 @@ package io.varve.kafka.wire;
 
 import io.varve.kafka.port.Entrance;
 import io.varve.kafka.port.Entrance.Permissions;
-import io.varve.metadata.access.Asker;
+import io.varve.kafka.port.Origin;
 import io.varve.metadata.access.ScramMechanism;
-import java.net.InetAddress;
+import io.varve.metadata.access.UserImage;
+import io.varve.transport.FrameConnection;
 import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import javax.security.auth.callback.Callback;
-import javax.security.auth.callback.NameCallback;
-import javax.security.sasl.SaslException;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.security.scram.ScramCredential;
-import org.apache.kafka.common.security.scram.ScramCredentialCallback;
-import org.apache.kafka.common.security.scram.internals.ScramSaslServer;
 import org.jspecify.annotations.Nullable;
 
-/** Who speaks on a connection, and how they say it. *Confined to its event loop*, but for what says otherwise. */
+/** Who speaks on a connection, and how they say it. *Confined to its event loop*. */
 final class Login {
     private static final String PLAIN = "PLAIN";
     private static final List<String> MECHANISMS = Stream.concat(
@@ -35,43 +30,64 @@ final class Login {
             .toList();
 
     private final Entrance entrance;
-    private final InetAddress from;
+    private final FrameConnection connection;
+    private final Origin from;
     private final boolean isPrivate;
-    private final boolean mustLogIn;
     private String mechanism = "";
-    private @Nullable ScramSaslServer scram;
-    private boolean isOver;
-    private volatile Permissions permissions; // volatile: handlers answer on any thread
+    private @Nullable ScramProof scram;
+    private boolean sawCertificate;
+    private String missing; // why nothing but a login may be asked for; empty once anything may
+    private Runnable unwatch = () -> {};
+    private boolean closed;
+    private Permissions permissions;
 
-    /**
-     * @param isPrivate whether nobody on the way can read along
-     * @param mustLogIn whether clients have to say who they are
-     */
-    Login(Entrance entrance, InetAddress from, boolean isPrivate, boolean mustLogIn) {
-        this.entrance = entrance;
-        this.from = from;
-        this.isPrivate = isPrivate;
-        this.mustLogIn = mustLogIn;
-        this.permissions = entrance.of(new Asker(Asker.ANONYMOUS, from.getHostAddress()));
+    Login(KafkaConnection.Door door, FrameConnection connection) {
+        this.entrance = door.entrance();
+        this.connection = connection;
+        this.from = new Origin(door.listener(), connection.remoteAddress().getHostAddress());
+        this.isPrivate = door.isPrivate() || connection.remoteAddress().isLoopbackAddress();
+        this.missing = door.mustLogIn() ? "this listener wants to know who it is" : "";
+        this.permissions = entrance.anonymous(from);
     }
 
-    /** Any thread. */
     Permissions permissions() {
         return permissions;
     }
 
-    boolean mayAsk(ApiKeys key) {
-        return isOver
-                || !mustLogIn
-                || key == ApiKeys.API_VERSIONS
-                || key == ApiKeys.SASL_HANDSHAKE
-                || key == ApiKeys.SASL_AUTHENTICATE;
+    /** Why this cannot be asked for yet; empty if it can. */
+    String refusal(ApiKeys key) {
+        if (key == ApiKeys.API_VERSIONS || key == ApiKeys.SASL_HANDSHAKE || key == ApiKeys.SASL_AUTHENTICATE) {
+            return "";
+        }
+        lookAtCertificate();
+        return missing;
+    }
+
+    void lookAtCertificate() {
+        if (!sawCertificate && mechanism.isEmpty()) { // a password beats a certificate
+            sawCertificate = true;
+            byCertificate(connection.certificates());
+        }
+    }
+
+    private void byCertificate(List<X509Certificate> chain) {
+        try {
+            if (!chain.isEmpty()) {
+                isHere(entrance.byCertificate(chain, from));
+            }
+        } catch (Refusal e) {
+            missing = String.valueOf(e.getMessage());
+        }
     }
 
     void shakeHands(Call call, SaslHandshakeRequestData request) {
         mechanism = request.mechanism();
+        missing = "its login has not succeeded"; // who fails is not taken for somebody without a name
+
         boolean isKnown = MECHANISMS.contains(mechanism);
-        scram = ScramMechanism.of(mechanism).map(this::scram).orElse(null);
+        scram = ScramMechanism.of(mechanism)
+                .map(wanted -> new ScramProof(wanted, entrance::challenge))
+                .orElse(null);
         call.answer(new SaslHandshakeResponseData()
                 .setErrorCode((isKnown ? Errors.NONE : Errors.UNSUPPORTED_SASL_MECHANISM).code())
                 .setMechanisms(MECHANISMS));
@@ -79,12 +95,15 @@ final class Login {
 
     void authenticate(Call call, SaslAuthenticateRequestData request) {
         if (scram != null) {
-            call.answer(step(scram, request.authBytes()));
+            step(call, scram, request.authBytes());
         } else if (mechanism.equals(PLAIN)) {
-            call.answer(plain(request.authBytes()).thenApply(name -> {
-                name.ifPresent(this::isHere);
-                return name.isPresent() ? new SaslAuthenticateResponseData() : refused();
-            }));
+            call.answer(plain(request.authBytes())
+                    .thenApplyAsync(
+                            user -> {
+                                user.ifPresent(proven -> isHere(entrance.byPassword(proven, from)));
+                                return user.isPresent() ? new SaslAuthenticateResponseData() : refused();
+                            },
+                            connection::execute));
         } else {
             call.answer(new SaslAuthenticateResponseData()
                     .setErrorCode(Errors.ILLEGAL_SASL_STATE.code())
@@ -92,31 +111,39 @@ final class Login {
         }
     }
 
-    /** The name if the password is right. */
-    private CompletableFuture<Optional<String>> plain(byte[] message) {
+    /** The user if the password is right. */
+    private CompletableFuture<Optional<UserImage>> plain(byte[] message) {
         String[] parts = new String(message, StandardCharsets.UTF_8).split("\0", -1);
         if (parts.length != 3 || parts[1].isEmpty() || !isPrivate) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        return entrance.check(parts[1], parts[2], from.getHostAddress())
-                .thenApply(isRight -> isRight ? Optional.of(parts[1]) : Optional.empty());
+        return entrance.check(parts[1], parts[2], from);
     }
 
-    private SaslAuthenticateResponseData step(ScramSaslServer server, byte[] message) {
-        try {
-            byte[] reply = server.evaluateResponse(message);
-            if (server.isComplete()) {
-                isHere(server.getAuthorizationID());
-            }
-            return new SaslAuthenticateResponseData().setAuthBytes(reply);
-        } catch (SaslException | RuntimeException e) {
-            return refused();
+    private void step(Call call, ScramProof proof, byte[] message) {
+        Optional<byte[]> reply = proof.next(message);
+        if (reply.isEmpty()) {
+            call.answer(entrance.failed(proof.claimed(), from).thenApplyAsync(told -> refused(), connection::execute));
+            return;
+        }
+        proof.proven().ifPresent(user -> isHere(entrance.byPassword(user, from)));
+        call.answer(entrance.turn(proof.claimed(), from)
+                .thenApply(now -> new SaslAuthenticateResponseData().setAuthBytes(reply.get())));
+    }
+
+    private void isHere(Permissions who) {
+        if (!closed) {
+            unwatch.run();
+            permissions = who;
+            missing = "";
+            unwatch = who.watch(connection::refuse);
         }
     }
 
-    private void isHere(String name) {
-        permissions = entrance.of(new Asker(Asker.USER + name, from.getHostAddress()));
-        isOver = true;
+    /** The connection is gone. */
+    void close() {
+        closed = true;
+        unwatch.run();
     }
 
     private SaslAuthenticateResponseData refused() {
@@ -126,28 +153,5 @@ final class Login {
                         mechanism.equals(PLAIN) && !isPrivate
                                 ? "a password came in the clear, and was not looked at: use SCRAM, or a listener with TLS"
                                 : "wrong name or password");
-    }
-
-    private ScramSaslServer scram(ScramMechanism wanted) {
-        var known = org.apache.kafka.common.security.scram.internals.ScramMechanism.forMechanismName(wanted.word());
-        try {
-            return new ScramSaslServer(known, Map.of(), callbacks -> {
-                String name = "";
-                for (Callback callback : callbacks) {
-                    if (callback instanceof NameCallback who) {
-                        name = who.getDefaultName();
-                    } else if (callback instanceof ScramCredentialCallback what) {
-                        entrance.verifier(name, wanted)
-                                .ifPresent(v -> what.scramCredential(new ScramCredential(
-                                        v.salt().bytes(),
-                                        v.storedKey().bytes(),
-                                        v.serverKey().bytes(),
-                                        v.iterations())));
-                    }
-                }
-            });
-        } catch (java.security.NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java does not know " + wanted, e);
-        }
     }
 }

@@ -83,6 +83,8 @@ final class Needs {
         cluster(Operation.OPERATION_ALTER, ApiKeys.DELETE_ACLS);
         cluster(Operation.OPERATION_DESCRIBE, ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS);
         cluster(Operation.OPERATION_ALTER, ApiKeys.ALTER_USER_SCRAM_CREDENTIALS);
+        cluster(Operation.OPERATION_DESCRIBE_CONFIGS, ApiKeys.DESCRIBE_CLIENT_QUOTAS);
+        cluster(Operation.OPERATION_ALTER_CONFIGS, ApiKeys.ALTER_CLIENT_QUOTAS);
         groups();
         topics();
         configs();
@@ -119,7 +121,7 @@ final class Needs {
                 List.of(
                         Needs.<ConsumerGroupHeartbeatRequestData>group(read, q -> Stream.of(q.groupId())),
                         Needs.<ConsumerGroupHeartbeatRequestData>topic(
-                                describe, (q, ids) -> all(q.subscribedTopicNames()))));
+                                read, (q, ids) -> all(q.subscribedTopicNames()))));
         ALL.put(
                 ApiKeys.OFFSET_COMMIT,
                 List.of(

@@ -5,26 +5,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.varve.kafka.port.Entrance;
+import io.varve.kafka.port.Origin;
 import io.varve.metadata.access.Asker;
 import io.varve.metadata.access.ScramMechanism;
-import io.varve.metadata.access.Verifier;
+import io.varve.metadata.access.UserImage;
 import io.varve.metadata.command.CommandBody;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import io.varve.transport.EventLoops;
 import io.varve.transport.FrameLimits;
 import io.varve.transport.FrameServer;
+import io.varve.transport.ListenerSocket;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
@@ -59,23 +63,64 @@ class KafkaConnectionTest {
         }
     };
 
-    private static final KafkaConnection.Door DOOR = new KafkaConnection.Door(new Everybody(), id -> "", false, false);
+    private static final KafkaConnection.Door DOOR =
+            new KafkaConnection.Door(new Everybody(), "kafka", id -> "", false, false);
 
     /** Whoever comes may do everything. */
     private record Everybody() implements Entrance, Entrance.Permissions {
         @Override
-        public CompletableFuture<Boolean> check(String name, String password, String host) {
-            return CompletableFuture.completedFuture(true);
-        }
-
-        @Override
-        public Optional<Verifier> verifier(String name, ScramMechanism mechanism) {
-            return Optional.empty();
-        }
-
-        @Override
-        public Permissions of(Asker who) {
+        public Permissions anonymous(Origin from) {
             return this;
+        }
+
+        @Override
+        public Permissions byCertificate(List<X509Certificate> chain, Origin from) {
+            return this;
+        }
+
+        @Override
+        public Permissions byPassword(UserImage proven, Origin from) {
+            return this;
+        }
+
+        @Override
+        public CompletableFuture<Optional<UserImage>> check(String name, String password, Origin from) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+
+        @Override
+        public CompletableFuture<Void> failed(String name, Origin from) {
+            return CompletableFuture.completedFuture(null);
+        }
+
+        @Override
+        public CompletableFuture<Void> turn(String name, Origin from) {
+            return CompletableFuture.completedFuture(null);
+        }
+
+        @Override
+        public UserImage challenge(String name, ScramMechanism mechanism) {
+            return new UserImage(name, false, List.of(), 0);
+        }
+
+        @Override
+        public Permissions during(String call) {
+            return this;
+        }
+
+        @Override
+        public int produced(long bytes) {
+            return 0;
+        }
+
+        @Override
+        public int consumed(long bytes) {
+            return 0;
+        }
+
+        @Override
+        public Runnable watch(Consumer<String> end) {
+            return () -> {};
         }
 
         @Override
@@ -84,7 +129,7 @@ class KafkaConnectionTest {
         }
 
         @Override
-        public CompletableFuture<Void> change(Asker who, CommandBody.OfSecurity what) {
+        public CompletableFuture<Void> change(Permissions by, CommandBody.OfSecurity what) {
             return CompletableFuture.completedFuture(null);
         }
 
@@ -112,9 +157,8 @@ class KafkaConnectionTest {
                 .serve(ApiKeys.HEARTBEAT, 0, 4, (call, request) -> begun.add(call));
         server = FrameServer.start(
                 loops,
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                 new FrameLimits(1 << 20, 1 << 20, Duration.ofSeconds(60)),
-                null,
                 connection -> new KafkaConnection(connection, apis, DOOR, ROOM, Traffic.NONE));
         client = new Socket(InetAddress.getLoopbackAddress(), server.port());
     }

@@ -29,11 +29,6 @@ public enum ScramMechanism {
         return digest;
     }
 
-    /** As Java calls the code that is made with it. */
-    public String mac() {
-        return "Hmac" + digest.replace("-", "");
-    }
-
     /** In bytes. */
     public int keyLength() {
         return keyLength;

@@ -10,11 +10,21 @@ import org.pcollections.TreePSet;
 /**
  * All users and rules. *Immutable.*
  *
+ * @param secret for logins under names that nobody has; empty until a mode is set
  * @param users by name
+ * @param quotas by principal
+ * @param revoked serial numbers of certificates
  */
-public record SecurityImage(AccessMode mode, PSortedMap<String, UserImage> users, PSortedSet<AccessRule> rules) {
+public record SecurityImage(
+        AccessMode mode,
+        Hidden secret,
+        PSortedMap<String, UserImage> users,
+        PSortedSet<AccessRule> rules,
+        PSortedMap<String, Quota> quotas,
+        PSortedSet<String> revoked) {
 
-    public static final SecurityImage EMPTY = new SecurityImage(AccessMode.OFF, TreePMap.empty(), TreePSet.empty());
+    public static final SecurityImage EMPTY = new SecurityImage(
+            AccessMode.OFF, Hidden.NONE, TreePMap.empty(), TreePSet.empty(), TreePMap.empty(), TreePSet.empty());
 
     public Optional<UserImage> user(String name) {
         return Optional.ofNullable(users.get(name));
@@ -30,23 +40,44 @@ public record SecurityImage(AccessMode mode, PSortedMap<String, UserImage> users
                                 .isPresent());
     }
 
-    public SecurityImage with(AccessMode nextMode) {
-        return new SecurityImage(nextMode, users, rules);
+    /** Whether anybody has ever set the mode. */
+    public boolean isDecided() {
+        return !secret.isEmpty();
+    }
+
+    /** What counts for them. */
+    public Quota quota(String principal) {
+        return quotas.isEmpty()
+                ? Quota.NONE
+                : quotas.getOrDefault(principal, Quota.NONE).or(quotas.getOrDefault(Quota.EVERYBODY, Quota.NONE));
+    }
+
+    public SecurityImage with(AccessMode nextMode, Hidden nextSecret) {
+        return new SecurityImage(nextMode, nextSecret, users, rules, quotas, revoked);
+    }
+
+    public SecurityImage with(String principal, Quota quota) {
+        var next = quota.equals(Quota.NONE) ? quotas.minus(principal) : quotas.plus(principal, quota);
+        return new SecurityImage(mode, secret, users, rules, next, revoked);
+    }
+
+    public SecurityImage plusRevoked(String serial) {
+        return new SecurityImage(mode, secret, users, rules, quotas, revoked.plus(serial));
     }
 
     public SecurityImage plus(UserImage user) {
-        return new SecurityImage(mode, users.plus(user.name(), user), rules);
+        return new SecurityImage(mode, secret, users.plus(user.name(), user), rules, quotas, revoked);
     }
 
     public SecurityImage minusUser(String name) {
-        return new SecurityImage(mode, users.minus(name), rules);
+        return new SecurityImage(mode, secret, users.minus(name), rules, quotas, revoked);
     }
 
     public SecurityImage plus(AccessRule rule) {
-        return new SecurityImage(mode, users, rules.plus(rule));
+        return new SecurityImage(mode, secret, users, rules.plus(rule), quotas, revoked);
     }
 
     public SecurityImage minus(AccessRule rule) {
-        return new SecurityImage(mode, users, rules.minus(rule));
+        return new SecurityImage(mode, secret, users, rules.minus(rule), quotas, revoked);
     }
 }

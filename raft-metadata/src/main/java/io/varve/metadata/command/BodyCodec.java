@@ -34,7 +34,7 @@ import io.varve.proto.metadata.v1.CommandType;
  * {@link PartitionBodyCodec}. */
 final class BodyCodec {
 
-    static final CommandType HIGHEST_TYPE = CommandType.COMMAND_TYPE_CHANGE_RULES;
+    static final CommandType HIGHEST_TYPE = CommandType.COMMAND_TYPE_REVOKE_CERTIFICATE;
 
     private BodyCodec() {}
 
@@ -227,6 +227,8 @@ final class BodyCodec {
             case COMMAND_TYPE_SET_USER -> SecurityBodyCodec.setUser(payload);
             case COMMAND_TYPE_DELETE_USER -> SecurityBodyCodec.deleteUser(payload);
             case COMMAND_TYPE_CHANGE_RULES -> SecurityBodyCodec.changeRules(payload);
+            case COMMAND_TYPE_SET_QUOTA -> SecurityBodyCodec.setQuota(payload);
+            case COMMAND_TYPE_REVOKE_CERTIFICATE -> SecurityBodyCodec.revokeCertificate(payload);
             case COMMAND_TYPE_UNSPECIFIED, UNRECOGNIZED -> throw new IllegalArgumentException("unknown type " + type);
         };
     }

@@ -3,6 +3,7 @@ package io.varve.metadata.command;
 
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AccessRule;
+import io.varve.metadata.access.Hidden;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.Verifier;
 import io.varve.metadata.image.BrokerImage;
@@ -13,6 +14,7 @@ import io.varve.metadata.image.ReplicaId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -251,8 +253,13 @@ public sealed interface CommandBody {
     /** A change of users or rules. */
     sealed interface OfSecurity extends CommandBody {}
 
-    /** Whether rules count, from now on. */
-    record SetAccessMode(AccessMode mode) implements OfSecurity {}
+    /**
+     * Whether rules count, from now on.
+     *
+     * @param secret drawn at random; that of the first such command is kept
+     * @param onlyFirst whether to change nothing if a mode was set before
+     */
+    record SetAccessMode(AccessMode mode, Hidden secret, boolean onlyFirst) implements OfSecurity {}
 
     /**
      * A user is new, or changes. What is not given stays as it is.
@@ -286,4 +293,10 @@ public sealed interface CommandBody {
             removed = List.copyOf(removed);
         }
     }
+
+    /** In bytes a second; what is absent stays as it is, 0 is no limit. */
+    record SetQuota(String principal, OptionalLong produce, OptionalLong consume) implements OfSecurity {}
+
+    /** @param serial hexadecimal, in small letters, without leading zeros */
+    record RevokeCertificate(String serial) implements OfSecurity {}
 }

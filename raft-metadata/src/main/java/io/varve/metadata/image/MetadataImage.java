@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.image;
 
-import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.image.MetadataRecord.AccessModeRecord;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
@@ -11,7 +10,9 @@ import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.ProducerIdsRecord;
+import io.varve.metadata.image.MetadataRecord.QuotaRecord;
 import io.varve.metadata.image.MetadataRecord.RequestRecord;
+import io.varve.metadata.image.MetadataRecord.RevocationRecord;
 import io.varve.metadata.image.MetadataRecord.RuleRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
@@ -169,11 +170,13 @@ public record MetadataImage(
             var answer = requests().answer(e.getValue()).orElseThrow();
             records.add(new RequestRecord(e.getValue(), e.getKey(), answer));
         }
-        if (security.mode() != AccessMode.OFF) {
-            records.add(new AccessModeRecord(security.mode()));
+        if (security.isDecided()) {
+            records.add(new AccessModeRecord(security.mode(), security.secret()));
         }
         security.users().values().forEach(user -> records.add(new UserRecord(user)));
         security.rules().forEach(rule -> records.add(new RuleRecord(rule)));
+        security.quotas().forEach((principal, quota) -> records.add(new QuotaRecord(principal, quota)));
+        security.revoked().forEach(serial -> records.add(new RevocationRecord(serial)));
         return records;
     }
 

@@ -3,6 +3,8 @@ package io.varve.metadata.image;
 
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AccessRule;
+import io.varve.metadata.access.Hidden;
+import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.UserImage;
 import java.util.Collections;
@@ -81,10 +83,10 @@ public sealed interface MetadataRecord {
     }
 
     /** Replaces the mode before. */
-    record AccessModeRecord(AccessMode mode) implements OfSecurity {
+    record AccessModeRecord(AccessMode mode, Hidden secret) implements OfSecurity {
         @Override
         public SecurityImage in(SecurityImage image) {
-            return image.with(mode);
+            return image.with(mode, secret);
         }
     }
 
@@ -117,6 +119,22 @@ public sealed interface MetadataRecord {
         @Override
         public SecurityImage in(SecurityImage image) {
             return image.minus(rule);
+        }
+    }
+
+    /** Replaces the quota of the same principal. */
+    record QuotaRecord(String principal, Quota quota) implements OfSecurity {
+        @Override
+        public SecurityImage in(SecurityImage image) {
+            return image.with(principal, quota);
+        }
+    }
+
+    /** A certificate opens nothing any more. */
+    record RevocationRecord(String serial) implements OfSecurity {
+        @Override
+        public SecurityImage in(SecurityImage image) {
+            return image.plusRevoked(serial);
         }
     }
 }

@@ -111,7 +111,8 @@ public final class RecordCodec {
                         u.getLeaderEpoch(),
                         u.getReportsList().stream().map(RecordCodec::report).toList());
             }
-            case SECURITY, USER, USER_REMOVED, RULE, RULE_REMOVED -> SecurityCodec.decode(in);
+            case SECURITY, USER, USER_REMOVED, RULE, RULE_REMOVED, QUOTA, REVOKED_CERTIFICATE ->
+                SecurityCodec.decode(in);
             case RECORD_NOT_SET ->
                 throw new IllegalArgumentException("a metadata record of an unknown kind: this software is too old");
         };

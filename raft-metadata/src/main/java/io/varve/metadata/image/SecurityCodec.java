@@ -5,11 +5,14 @@ import com.google.protobuf.ByteString;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AccessRule;
 import io.varve.metadata.access.Hidden;
+import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.UserImage;
 import io.varve.metadata.access.Verifier;
 import io.varve.metadata.image.MetadataRecord.AccessModeRecord;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
+import io.varve.metadata.image.MetadataRecord.QuotaRecord;
+import io.varve.metadata.image.MetadataRecord.RevocationRecord;
 import io.varve.metadata.image.MetadataRecord.RuleRecord;
 import io.varve.metadata.image.MetadataRecord.RuleRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.UserRecord;
@@ -25,7 +28,7 @@ public final class SecurityCodec {
 
     static void encode(OfSecurity fact, ImageRecord.Builder out) {
         if (fact instanceof AccessModeRecord m) {
-            out.setSecurity(SecurityRecord.newBuilder().setMode(mode(m.mode())));
+            out.setSecurity(SecurityRecord.newBuilder().setMode(mode(m.mode())).setSecret(bytes(m.secret())));
         } else if (fact instanceof UserRecord u) {
             out.setUser(io.varve.proto.metadata.v1.UserRecord.newBuilder()
                     .setName(u.user().name())
@@ -41,12 +44,22 @@ public final class SecurityCodec {
             out.setRule(rule(r.rule()));
         } else if (fact instanceof RuleRemovedRecord r) {
             out.setRuleRemoved(rule(r.rule()));
+        } else if (fact instanceof QuotaRecord q) {
+            out.getQuotaBuilder()
+                    .setPrincipal(q.principal())
+                    .setProduceBytesPerSecond(q.quota().produce())
+                    .setConsumeBytesPerSecond(q.quota().consume());
+        } else if (fact instanceof RevocationRecord r) {
+            out.getRevokedCertificateBuilder().setSerial(r.serial());
         }
     }
 
     static MetadataRecord decode(ImageRecord in) {
         return switch (in.getRecordCase()) {
-            case SECURITY -> new AccessModeRecord(mode(in.getSecurity().getMode()));
+            case SECURITY ->
+                new AccessModeRecord(
+                        mode(in.getSecurity().getMode()),
+                        hidden(in.getSecurity().getSecret()));
             case USER ->
                 new UserRecord(new UserImage(
                         in.getUser().getName(),
@@ -58,6 +71,14 @@ public final class SecurityCodec {
             case USER_REMOVED -> new UserRemovedRecord(in.getUserRemoved().getName());
             case RULE -> new RuleRecord(rule(in.getRule()));
             case RULE_REMOVED -> new RuleRemovedRecord(rule(in.getRuleRemoved()));
+            case QUOTA ->
+                new QuotaRecord(
+                        in.getQuota().getPrincipal(),
+                        new Quota(
+                                in.getQuota().getProduceBytesPerSecond(),
+                                in.getQuota().getConsumeBytesPerSecond()));
+            case REVOKED_CERTIFICATE ->
+                new RevocationRecord(in.getRevokedCertificate().getSerial());
             default -> throw new IllegalArgumentException("no fact about users and rules: " + in.getRecordCase());
         };
     }

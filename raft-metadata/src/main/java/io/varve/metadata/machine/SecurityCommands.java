@@ -3,19 +3,24 @@ package io.varve.metadata.machine;
 
 import io.varve.metadata.access.AccessRule;
 import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.UserImage;
 import io.varve.metadata.access.Verifier;
 import io.varve.metadata.command.CommandBody.ChangeRules;
 import io.varve.metadata.command.CommandBody.DeleteUser;
 import io.varve.metadata.command.CommandBody.OfSecurity;
+import io.varve.metadata.command.CommandBody.RevokeCertificate;
 import io.varve.metadata.command.CommandBody.SetAccessMode;
+import io.varve.metadata.command.CommandBody.SetQuota;
 import io.varve.metadata.command.CommandBody.SetUser;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.Done;
 import io.varve.metadata.image.CommandResult.Rejected;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataRecord.AccessModeRecord;
+import io.varve.metadata.image.MetadataRecord.QuotaRecord;
+import io.varve.metadata.image.MetadataRecord.RevocationRecord;
 import io.varve.metadata.image.MetadataRecord.RuleRecord;
 import io.varve.metadata.image.MetadataRecord.RuleRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.UserRecord;
@@ -26,12 +31,13 @@ import io.varve.proto.v1.Resource;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /**
  * Users and rules.
  *
  * <ul>
- *   <li>S1: only super users, whoever reads a node's disk and the cluster itself change super users and the mode.
+ *   <li>S1: only super users, whoever reads a node's disk and the cluster itself change super users and the mode, and revoke.
  *   <li>S2: names, keys and rules are what they can be.
  *   <li>S3: the index of a user only grows; the rules of one who is deleted go, too, unless they are to stay.
  *   <li>S4: there are at most so many of each.
@@ -51,6 +57,11 @@ public final class SecurityCommands {
     private static final int LEAST_SALT_BYTES = 8;
     private static final int MOST_SALT_BYTES = 64;
 
+    /** As Java writes the address of a caller: any other text would match nobody, and so forbid nothing. */
+    private static final Pattern HOST = Pattern.compile("\\*|N(\\.N){3}|H(:H){7}"
+            .replace("N", "(25[0-5]|(2[0-4]|1\\d|[1-9])?\\d)")
+            .replace("H", "(0|[1-9a-f][0-9a-f]{0,3})"));
+
     private SecurityCommands() {}
 
     /** @param principal who asks for it */
@@ -65,6 +76,10 @@ public final class SecurityCommands {
             return setUser(draft, principal, c);
         } else if (body instanceof DeleteUser c) {
             return deleteUser(draft, principal, c);
+        } else if (body instanceof SetQuota c) {
+            return setQuota(draft, c);
+        } else if (body instanceof RevokeCertificate c) {
+            return revoke(draft, principal, c);
         }
         return changeRules(draft, (ChangeRules) body);
     }
@@ -73,17 +88,67 @@ public final class SecurityCommands {
         if (!draft.image().security().isSuper(principal)) {
             return onlyForSuperUsers(principal, "change the mode");
         }
-        if (draft.image().security().mode() != c.mode()) {
-            draft.emit(new AccessModeRecord(c.mode()));
+        var security = draft.image().security();
+        if (c.secret().isEmpty()) {
+            return refused(ErrorReason.ERROR_REASON_INVALID_REQUEST, "a mode without a secret", "");
         }
+        if (!security.isDecided()) {
+            draft.emit(new AccessModeRecord(c.mode(), c.secret()));
+        } else if (!c.onlyFirst() && security.mode() != c.mode()) {
+            draft.emit(new AccessModeRecord(c.mode(), security.secret()));
+        }
+        return new Done();
+    }
+
+    private static CommandResult setQuota(Draft draft, SetQuota c) {
+        var quotas = draft.image().security().quotas();
+        var before = quotas.getOrDefault(c.principal(), Quota.NONE);
+        var after = new Quota(c.produce().orElse(before.produce()), c.consume().orElse(before.consume()));
+        if (!isPrincipal(c.principal()) || after.produce() < 0 || after.consume() < 0) {
+            return refused(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    "a quota of " + after.produce() + " and " + after.consume() + " bytes a second for \""
+                            + c.principal() + "\"",
+                    "quotas are for User:NAME or User:*, and above 0, or 0 for none");
+        }
+        if (after.equals(before)) {
+            return new Done();
+        }
+        if (before.equals(Quota.NONE) && quotas.size() >= MOST_USERS) {
+            return tooMany("quotas", MOST_USERS);
+        }
+        draft.emit(new QuotaRecord(c.principal(), after));
+        return new Done();
+    }
+
+    private static CommandResult revoke(Draft draft, String principal, RevokeCertificate c) {
+        var security = draft.image().security();
+        if (!security.isSuper(principal)) { // S1: it may be that of a super user, or of a node
+            return onlyForSuperUsers(principal, "revoke a certificate");
+        }
+        if (!c.serial().matches("0|[1-9a-f][0-9a-f]{0,39}")) {
+            return refused(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    "\"" + c.serial() + "\" is no serial number of a certificate",
+                    "up to 40 digits 0-9 and a-f, without leading zeros");
+        }
+        if (security.revoked().contains(c.serial())) {
+            return new Done();
+        }
+        if (security.revoked().size() >= MOST_RULES) {
+            return refused(
+                    ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+                    "there would be more than " + MOST_RULES + " revoked certificates",
+                    "change over to a new authority");
+        }
+        draft.emit(new RevocationRecord(c.serial()));
         return new Done();
     }
 
     private static CommandResult setUser(Draft draft, String principal, SetUser c) {
         var security = draft.image().security();
         var before = security.user(c.name());
-        var problem = badName(c.name())
-                .or(() -> c.verifiers().stream().flatMap(v -> bad(v).stream()).findFirst());
+        var problem = problem(c);
         if (problem.isPresent()) {
             return new Rejected(problem.get());
         }
@@ -134,6 +199,9 @@ public final class SecurityCommands {
             security.rules().stream()
                     .filter(rule -> rule.principal().equals(Asker.USER + c.name()))
                     .forEach(rule -> draft.emit(new RuleRemovedRecord(rule)));
+            if (security.quotas().containsKey(Asker.USER + c.name())) {
+                draft.emit(new QuotaRecord(Asker.USER + c.name(), Quota.NONE));
+            }
         }
         return new Done();
     }
@@ -151,6 +219,13 @@ public final class SecurityCommands {
         before.stream().filter(r -> !after.contains(r)).forEach(r -> draft.emit(new RuleRemovedRecord(r)));
         after.stream().filter(r -> !before.contains(r)).forEach(r -> draft.emit(new RuleRecord(r)));
         return new Done();
+    }
+
+    /** Why there can be no such user (S2); empty if there can. */
+    public static Optional<MetadataError> problem(SetUser c) {
+        return badName(c.name())
+                .or(() -> badForLogin(c))
+                .or(() -> c.verifiers().stream().flatMap(v -> bad(v).stream()).findFirst());
     }
 
     private static Optional<MetadataError> badName(String name) {
@@ -190,15 +265,28 @@ public final class SecurityCommands {
         return Optional.empty();
     }
 
+    private static boolean isPrincipal(String text) {
+        return text.startsWith(Asker.USER)
+                && text.length() > Asker.USER.length()
+                && text.length() <= Asker.USER.length() + LONGEST_NAME;
+    }
+
+    /** SCRAM as Kafka's clients speak it carries nothing but ASCII, and Basic ends a name at its colon. */
+    private static Optional<MetadataError> badForLogin(SetUser c) {
+        return c.verifiers().isEmpty() || c.name().matches("[ -~&&[^:]]+")
+                ? Optional.empty()
+                : bad(
+                        ErrorReason.ERROR_REASON_UNACCEPTABLE_CREDENTIAL,
+                        "\"" + c.name() + "\" cannot be the name of a user who has a password",
+                        "logins carry names of ASCII only, without a colon");
+    }
+
     private static Optional<MetadataError> bad(AccessRule rule) {
-        boolean hasWho = rule.principal().startsWith(Asker.USER)
-                && rule.principal().length() > Asker.USER.length()
-                && rule.principal().length() <= Asker.USER.length() + LONGEST_NAME;
-        if (!hasWho || rule.host().isBlank()) {
+        if (!isPrincipal(rule.principal()) || !HOST.matcher(rule.host()).matches()) {
             return bad(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
                     "a rule for \"" + rule.principal() + "\" from \"" + rule.host() + "\"",
-                    "rules are for User:NAME or User:*, from an address or *");
+                    "rules are for User:NAME or User:*, from * or one address in numbers, not a name or a range");
         }
         boolean isKnown = rule.resource() != Resource.RESOURCE_UNSPECIFIED
                 && rule.resource() != Resource.UNRECOGNIZED

@@ -9,12 +9,14 @@ import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator.Prot
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
 import org.apache.ratis.thirdparty.io.grpc.netty.ProtocolNegotiationEvent;
 import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
 import org.apache.ratis.thirdparty.io.netty.util.ReferenceCountUtil;
@@ -44,7 +46,9 @@ final class RaftNegotiator implements ProtocolNegotiator {
     private static SslContext context(RaftTls tls) {
         var builder = SslContextBuilder.forServer(tls.keys())
                 .trustManager(tls.trust())
-                .clientAuth(ClientAuth.REQUIRE);
+                .clientAuth(ClientAuth.REQUIRE)
+                .sessionTimeout(1); // a resumed session would bring back a certificate that was replaced
+
         try {
             return GrpcSslContexts.configure(builder, SslProvider.JDK).build();
         } catch (SSLException e) {
@@ -66,6 +70,16 @@ final class RaftNegotiator implements ProtocolNegotiator {
     public void close() {
         plain.close();
         encrypted.close();
+    }
+
+    private void admitAfterHandshake(Channel channel) {
+        SslHandler ssl = channel.pipeline().get(SslHandler.class);
+        var unused = ssl.handshakeFuture().addListener(handshake -> {
+            if (handshake.isSuccess()) {
+                Runnable gone = tls.admission().admit(ssl.engine().getSession(), channel::close);
+                var unusedToo = channel.closeFuture().addListener(closed -> gone.run());
+            }
+        });
     }
 
     /** *Confined to the connection's event loop.* */
@@ -105,6 +119,9 @@ final class RaftNegotiator implements ProtocolNegotiator {
             }
             ctx.pipeline().addAfter(ctx.name(), null, (withTls ? encrypted : plain).newHandler(http2));
             ctx.fireUserEventTriggered(Objects.requireNonNull(begin));
+            if (withTls) {
+                admitAfterHandshake(ctx.channel());
+            }
             ctx.fireChannelRead(bytes);
             ctx.pipeline().remove(this);
         }

@@ -7,13 +7,16 @@ import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AccessRule;
 import io.varve.metadata.access.Asker;
 import io.varve.metadata.access.Hidden;
+import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.Verifier;
 import io.varve.metadata.command.CommandBody.ChangeRules;
 import io.varve.metadata.command.CommandBody.DeleteUser;
 import io.varve.metadata.command.CommandBody.OfSecurity;
+import io.varve.metadata.command.CommandBody.RevokeCertificate;
 import io.varve.metadata.command.CommandBody.SetAccessMode;
+import io.varve.metadata.command.CommandBody.SetQuota;
 import io.varve.metadata.command.CommandBody.SetUser;
 import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.MetadataCommand;
@@ -28,6 +31,7 @@ import io.varve.proto.v1.Resource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -75,15 +79,15 @@ class SecurityCommandsTest {
     @Test
     void shouldLetOnlySuperUsersMakeOthersAndChangeTheMode() { // S1
         assertThat(as("User:alice", user("root", Optional.of(true)))).isEqualTo(REFUSED);
-        assertThat(as(Asker.ANONYMOUS, new SetAccessMode(AccessMode.ENFORCE))).isEqualTo(REFUSED);
-        assertThat(as("", new SetAccessMode(AccessMode.ENFORCE))).isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
+        assertThat(as(Asker.ANONYMOUS, mode(AccessMode.ENFORCE))).isEqualTo(REFUSED);
+        assertThat(as("", mode(AccessMode.ENFORCE))).isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
         assertThat(as(Asker.OWNER, user("root", Optional.of(true)))).isEqualTo(DONE);
         assertThat(as("User:alice", user("root", Optional.empty()))).isEqualTo(REFUSED);
         assertThat(as("User:alice", new DeleteUser("root", false))).isEqualTo(REFUSED);
         assertThat(as("User:alice", user("alice", Optional.empty()))).isEqualTo(DONE);
         assertThat(as("User:alice", user("alice", Optional.of(true)))).isEqualTo(REFUSED);
         assertThat(as("User:root", user("alice", Optional.of(true)))).isEqualTo(DONE);
-        assertThat(as("User:root", new SetAccessMode(AccessMode.ENFORCE))).isEqualTo(DONE);
+        assertThat(as("User:root", mode(AccessMode.ENFORCE))).isEqualTo(DONE);
         assertThat(security().mode()).isEqualTo(AccessMode.ENFORCE);
     }
 
@@ -194,12 +198,45 @@ class SecurityCommandsTest {
 
     private static OfSecurity any(Random random) {
         String name = String.valueOf((char) ('a' + random.nextInt(4)));
-        return switch (random.nextInt(5)) {
-            case 0 -> new SetAccessMode(AccessMode.values()[random.nextInt(3)]);
+        return switch (random.nextInt(7)) {
+            case 0 -> mode(AccessMode.values()[random.nextInt(3)]);
             case 1 -> user(name, random.nextBoolean() ? Optional.empty() : Optional.of(random.nextBoolean()));
             case 2 -> new DeleteUser(name, random.nextBoolean());
             case 3 -> new ChangeRules(List.of(rule(name, "t" + random.nextInt(5))), List.of());
+            case 4 -> new SetQuota("User:" + name, OptionalLong.of(random.nextInt(2)), OptionalLong.empty());
+            case 5 -> new RevokeCertificate(name);
             default -> new ChangeRules(List.of(), List.of(rule(name, "t" + random.nextInt(5))));
         };
+    }
+
+    private static SetAccessMode mode(AccessMode mode) {
+        return new SetAccessMode(mode, Hidden.of(new byte[] {1}), false);
+    }
+
+    @Test
+    void shouldNotTakeBackAnOperatorsModeForThatOfANewCluster() {
+        as(Asker.OWNER, mode(AccessMode.OFF));
+        as(Asker.CLUSTER, new SetAccessMode(AccessMode.ENFORCE, Hidden.of(new byte[] {2}), true));
+        assertThat(security().mode()).isEqualTo(AccessMode.OFF);
+        assertThat(security().secret().bytes()).containsExactly(1);
+    }
+
+    @Test
+    void shouldGiveEachTheQuotaOfEverybodyWhereTheyHaveNone() {
+        as(Asker.OWNER, new SetQuota("User:*", OptionalLong.of(10), OptionalLong.of(20)));
+        as(Asker.OWNER, new SetQuota("User:a", OptionalLong.of(5), OptionalLong.empty()));
+        assertThat(security().quota("User:a")).isEqualTo(new Quota(5, 20));
+        as(Asker.OWNER, new SetQuota("User:a", OptionalLong.of(0), OptionalLong.empty()));
+        assertThat(security().quotas()).containsOnlyKeys("User:*");
+        assertThat(as(Asker.OWNER, new SetQuota("User:a", OptionalLong.of(-1), OptionalLong.empty())))
+                .isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
+    }
+
+    @Test
+    void shouldLetOnlySuperUsersRevoke() { // S1
+        assertThat(as("User:a", new RevokeCertificate("ab"))).isEqualTo(REFUSED);
+        assertThat(as(Asker.OWNER, new RevokeCertificate("0AB"))).isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
+        assertThat(as(Asker.OWNER, new RevokeCertificate("ab"))).isEqualTo(DONE);
+        assertThat(security().revoked()).containsExactly("ab");
     }
 }

@@ -8,6 +8,10 @@ import io.varve.proto.v1.ChangeRulesRequest;
 import io.varve.proto.v1.ChangeRulesResponse;
 import io.varve.proto.v1.DeleteUserRequest;
 import io.varve.proto.v1.DeleteUserResponse;
+import io.varve.proto.v1.DescribeCertificatesRequest;
+import io.varve.proto.v1.DescribeCertificatesResponse;
+import io.varve.proto.v1.ListQuotasRequest;
+import io.varve.proto.v1.ListQuotasResponse;
 import io.varve.proto.v1.ListRefusalsRequest;
 import io.varve.proto.v1.ListRefusalsResponse;
 import io.varve.proto.v1.ListRulesRequest;
@@ -15,9 +19,14 @@ import io.varve.proto.v1.ListRulesResponse;
 import io.varve.proto.v1.ListUsersRequest;
 import io.varve.proto.v1.ListUsersResponse;
 import io.varve.proto.v1.PasswordVerifier;
+import io.varve.proto.v1.Quota;
+import io.varve.proto.v1.RevokeCertificateRequest;
+import io.varve.proto.v1.RevokeCertificateResponse;
 import io.varve.proto.v1.SecurityServiceGrpc;
 import io.varve.proto.v1.SetAccessModeRequest;
 import io.varve.proto.v1.SetAccessModeResponse;
+import io.varve.proto.v1.SetQuotaRequest;
+import io.varve.proto.v1.SetQuotaResponse;
 import io.varve.proto.v1.SetUserRequest;
 import io.varve.proto.v1.SetUserResponse;
 import io.varve.proto.v1.TestAccessRequest;
@@ -31,8 +40,6 @@ import java.util.concurrent.CompletableFuture;
 
 /** The calls of the security service, see {@code security_service.proto}. <i>Thread-safe.</i> */
 public final class SecurityMessages {
-    private static final int ITERATIONS = 16_384;
-    private static final int SALT_BYTES = 32;
 
     private final MessageCalls calls;
 
@@ -46,13 +53,13 @@ public final class SecurityMessages {
     }
 
     private static PasswordVerifier verifier(String hash, char[] password) {
-        byte[] salt = new byte[SALT_BYTES];
+        byte[] salt = new byte[PasswordKeys.SALT_BYTES];
         new SecureRandom().nextBytes(salt);
-        PasswordKeys keys = PasswordKeys.of(hash, password, salt, ITERATIONS);
+        PasswordKeys keys = PasswordKeys.of(hash, password, salt, PasswordKeys.ITERATIONS);
         return PasswordVerifier.newBuilder()
                 .setMechanism("SCRAM-" + hash)
                 .setSalt(ByteString.copyFrom(salt))
-                .setIterations(ITERATIONS)
+                .setIterations(PasswordKeys.ITERATIONS)
                 .setStoredKey(ByteString.copyFrom(keys.stored()))
                 .setServerKey(ByteString.copyFrom(keys.server()))
                 .build();
@@ -97,8 +104,28 @@ public final class SecurityMessages {
         return calls.question(SecurityServiceGrpc.getTestAccessMethod(), request);
     }
 
-    /** Of the node that answers. */
     public CompletableFuture<ListRefusalsResponse> refusals() {
         return calls.question(SecurityServiceGrpc.getListRefusalsMethod(), ListRefusalsRequest.getDefaultInstance());
+    }
+
+    public CompletableFuture<ListQuotasResponse> quotas() {
+        return calls.question(SecurityServiceGrpc.getListQuotasMethod(), ListQuotasRequest.getDefaultInstance());
+    }
+
+    public CompletableFuture<SetQuotaResponse> setQuota(Quota quota) {
+        return calls.change(
+                SecurityServiceGrpc.getSetQuotaMethod(),
+                SetQuotaRequest.newBuilder().setQuota(quota).build());
+    }
+
+    public CompletableFuture<DescribeCertificatesResponse> certificates() {
+        return calls.question(
+                SecurityServiceGrpc.getDescribeCertificatesMethod(), DescribeCertificatesRequest.getDefaultInstance());
+    }
+
+    public CompletableFuture<RevokeCertificateResponse> revoke(String serial) {
+        return calls.change(
+                SecurityServiceGrpc.getRevokeCertificateMethod(),
+                RevokeCertificateRequest.newBuilder().setSerial(serial).build());
     }
 }

@@ -48,7 +48,7 @@ public final class Reasons {
             return true; // of this program, that is
         }
         return switch (error.code()) {
-            case UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED -> true;
+            case UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED -> !error.retriable();
             default -> false;
         };
     }

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.access;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.ConnectionOptions;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.Units;
+import io.varve.proto.v1.Quota;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(name = "set", description = "Keep a user to a rate at each node; past it they are made to wait.")
+final class QuotaSet implements Callable<Integer> {
+
+    private final Console console;
+
+    @Mixin
+    private ConnectionOptions connection = new ConnectionOptions();
+
+    @Parameters(paramLabel = "WHO", description = "A user, or '*' for each who has no quota of their own.")
+    private String who = "";
+
+    @Option(
+            names = "--produce",
+            paramLabel = "RATE",
+            converter = Units.PerSecond.class,
+            description = "Such as 10MB/s, or none (default: as before).")
+    private @Nullable Long produce;
+
+    @Option(
+            names = "--consume",
+            paramLabel = "RATE",
+            converter = Units.PerSecond.class,
+            description = "The same for reading.")
+    private @Nullable Long consume;
+
+    QuotaSet(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        if (produce == null && consume == null) {
+            throw CommandFailure.usage("no rate is given for " + who, "add --produce RATE or --consume RATE");
+        }
+        Quota.Builder quota = Quota.newBuilder().setPrincipal(RuleText.principal(who));
+        Optional.ofNullable(produce).ifPresent(quota::setProduceBytesPerSecond);
+        Optional.ofNullable(consume).ifPresent(quota::setConsumeBytesPerSecond);
+        connection.askSecurity(console, calls -> calls.setQuota(quota.build()));
+        console.println(
+                "quota of " + who + " at each node:" + (produce == null ? "" : " produce " + QuotaList.rate(produce))
+                        + (consume == null ? "" : " consume " + QuotaList.rate(consume)));
+        return ExitStatus.OK.code();
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.cert;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.Confirmation;
+import io.varve.cli.ConnectionOptions;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.SecurityMessages;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(name = "revoke", description = "Have all nodes refuse a certificate, for good, and end what it has opened.")
+final class CertRevoke implements Callable<Integer> {
+
+    private final Console console;
+
+    @Mixin
+    private ConnectionOptions connection = new ConnectionOptions();
+
+    @Mixin
+    private Confirmation confirmation = new Confirmation();
+
+    @Parameters(paramLabel = "SERIAL", description = "Hexadecimal, as varve cert or openssl x509 -serial print it.")
+    private String given = "";
+
+    CertRevoke(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        String serial = serial(given);
+        try (VarveClient client = connection.client(console)) {
+            SecurityMessages calls = AdminMessages.of(client).securityMessages();
+            String whose = connection.ask(console, () -> calls.certificates().join()).getNodesList().stream()
+                    .filter(node -> node.getSerial().equals(serial))
+                    .map(node -> " Node " + node.getNodeId() + " shows it, and is refused until it has another one.")
+                    .collect(Collectors.joining());
+            if (confirmation.given(console, "This revokes the certificate " + serial + " for good." + whose)) {
+                connection.ask(console, () -> calls.revoke(serial).join());
+                console.println("revoked " + serial);
+            } else {
+                console.println("nothing was done");
+            }
+        }
+        return ExitStatus.OK.code();
+    }
+
+    static String serial(String text) {
+        String digits = text.strip().replaceFirst("(?i)^(serial=|0x)", "").replaceAll("[: ]", "");
+        if (!digits.matches("\\p{XDigit}+")) {
+            throw CommandFailure.usage(
+                    "'" + text + "' is no serial number",
+                    "openssl x509 -noout -serial -in tls.crt prints that of a file");
+        }
+        return new BigInteger(digits, 16).toString(16);
+    }
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.cert;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.Confirmation;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.PublicKey;
+import java.util.concurrent.Callable;
+import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentVerifierProviderBuilder;
+import org.bouncycastle.pkcs.PKCS10CertificationRequest;
+import org.bouncycastle.pkcs.PKCSException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "sign",
+        description = "Make the certificate that a request asks for, valid for a year. Says for whom, and asks.")
+final class CertSign implements Callable<Integer> {
+
+    private final Console console;
+
+    @Mixin
+    private AuthorityOption authority = new AuthorityOption();
+
+    @Mixin
+    private Confirmation confirmation = new Confirmation();
+
+    @Parameters(paramLabel = "FILE", description = "What varve cert request or openssl req has made.")
+    private Path file = Path.of("");
+
+    CertSign(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Subject subject;
+        PublicKey key;
+        try {
+            var request = Authority.read(file, PKCS10CertificationRequest.class);
+            key = new JcaPEMKeyConverter().getPublicKey(request.getSubjectPublicKeyInfo());
+            if (!request.isSignatureValid(new JcaContentVerifierProviderBuilder().build(key))) {
+                throw unusable(file + " was not signed with the key that it names");
+            }
+            subject = Subject.of(request);
+        } catch (NoSuchFileException e) {
+            throw unusable("there is no file " + file);
+        } catch (IOException
+                | OperatorCreationException
+                | PKCSException
+                | ClassCastException
+                | IllegalStateException e) {
+            throw unusable(file + " is no request for a certificate, or a damaged one");
+        }
+        Authority signer = authority.open();
+        if (confirmation.given(console, "Whoever made " + file + " comes in as " + subject + ".")) {
+            String serial = signer.sign(subject, key, authority.place(subject));
+            console.println(authority.place(subject) + " has tls.crt and ca.crt for " + subject + ", serial number "
+                    + serial + ": put them beside its tls.key");
+        } else {
+            console.println("nothing was done");
+        }
+        return ExitStatus.OK.code();
+    }
+
+    private static CommandFailure unusable(String why) {
+        return CommandFailure.usage(why, "varve cert request makes one");
+    }
+}

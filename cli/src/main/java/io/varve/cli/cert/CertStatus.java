@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.cert;
+
+import io.varve.cli.ConnectionOptions;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.OutputOptions;
+import io.varve.cli.ProtoJson;
+import io.varve.cli.Table;
+import io.varve.client.internal.messages.SecurityMessages;
+import io.varve.proto.v1.DescribeCertificatesResponse;
+import io.varve.proto.v1.NodeCertificate;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(name = "status", description = "Show what each node has and trusts, and which step is safe next.")
+final class CertStatus implements Callable<Integer> {
+
+    private final Console console;
+
+    @Mixin
+    private ConnectionOptions connection = new ConnectionOptions();
+
+    @Mixin
+    private OutputOptions output = new OutputOptions();
+
+    CertStatus(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        DescribeCertificatesResponse all = connection.askSecurity(console, SecurityMessages::certificates);
+        if (output.json()) {
+            console.println(ProtoJson.of(all));
+            return ExitStatus.OK.code();
+        }
+        Table table = new Table(">NODE", "PEER.TLS", "SERIAL", "UNTIL", "FOR", "ISSUED BY", "TRUSTS");
+        for (NodeCertificate node : all.getNodesList()) {
+            table.row(
+                    node.getNodeId(),
+                    cell(node.getPeerTls()),
+                    cell(node.getSerial()),
+                    node.getSerial().isEmpty()
+                            ? "-"
+                            : LocalDate.ofInstant(Instant.ofEpochMilli(node.getNotAfterMs()), ZoneOffset.UTC),
+                    cell(node.getHosts()),
+                    cell(node.getIssuer()),
+                    cell(String.join(", ", node.getTrustedList())));
+        }
+        console.print(table.render());
+        all.getRevokedList().forEach(serial -> console.println("revoked: " + serial));
+        all.getNodesList().stream()
+                .filter(node -> !node.getProblem().isEmpty())
+                .forEach(node -> console.println("node " + node.getNodeId() + ": " + node.getProblem()));
+        console.println(nextStep(all.getNodesList()));
+        return ExitStatus.OK.code();
+    }
+
+    private static String cell(String text) {
+        return text.isEmpty() ? "-" : text;
+    }
+
+    static String nextStep(List<NodeCertificate> nodes) {
+        if (nodes.stream().anyMatch(node -> !node.getProblem().isEmpty())) {
+            return "not safe to go on: see to the nodes above first";
+        }
+        Set<String> issuers =
+                nodes.stream().map(NodeCertificate::getIssuer).collect(Collectors.toCollection(TreeSet::new));
+        Set<String> known = new TreeSet<>(issuers);
+        nodes.forEach(node -> known.addAll(node.getTrustedList()));
+        for (NodeCertificate node : nodes) {
+            for (String authority : known) {
+                if (!node.getTrustedList().contains(authority)) {
+                    return "not safe to go on: \"" + authority
+                            + "\" is known to other nodes, and not in the ca.crt of node " + node.getNodeId();
+                }
+            }
+        }
+        if (issuers.size() > 1) {
+            return "all nodes trust " + quoted(issuers) + "; keep both until all have a certificate of the same one";
+        }
+        known.removeAll(issuers);
+        if (!known.isEmpty()) {
+            return "all nodes trust " + quoted(known)
+                    + " and none shows it: safe to issue by it if it is new, or to take it out if it is old, once clients are as far";
+        }
+        if (nodes.stream().anyMatch(node -> node.getPeerTls().equals("plain"))) {
+            return "safe to restart with peer.tls: mixed";
+        }
+        return nodes.stream().anyMatch(node -> node.getPeerTls().equals("mixed"))
+                ? "safe to restart with peer.tls: strict"
+                : "all nodes speak TLS with each other, by one authority";
+    }
+
+    private static String quoted(Set<String> names) {
+        return names.stream().collect(Collectors.joining("\" and \"", "\"", "\""));
+    }
+}

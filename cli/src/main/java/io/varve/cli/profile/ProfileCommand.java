@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.profile;
+
+import io.varve.cli.VarveCommand;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "profile",
+        aliases = "profiles",
+        description = "Keep where a cluster is, and who you are there, under a name.",
+        subcommands = {ProfileCreate.class, ProfileUse.class, ProfileList.class, ProfileDelete.class})
+public final class ProfileCommand implements Callable<Integer> {
+
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    @Override
+    public Integer call() {
+        throw VarveCommand.missingVerb(Objects.requireNonNull(spec).commandLine());
+    }
+}

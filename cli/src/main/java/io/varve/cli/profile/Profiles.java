@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.profile;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.varve.cli.CommandFailure;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The profiles of this user: a file each, so that two commands never write the same one. Stateless. */
+public final class Profiles {
+
+    private static final String ENDING = ".json";
+
+    private final Path directory;
+
+    public Profiles(Console console) {
+        this.directory = console.variable("XDG_CONFIG_HOME")
+                .map(Path::of)
+                .orElseGet(() -> Path.of(console.variable("HOME").orElse(System.getProperty("user.home")), ".config"))
+                .resolve("varve/profiles");
+    }
+
+    private Path file(String name) {
+        if (!name.matches("[\\p{L}\\d][\\p{L}\\d._-]{0,63}")) {
+            throw CommandFailure.usage(
+                    "\"" + name + "\" cannot be the name of a profile", "up to 64 letters, digits and . _ -");
+        }
+        return directory.resolve(name + ENDING);
+    }
+
+    public boolean has(String name) {
+        return Files.exists(file(name));
+    }
+
+    public Profile get(String name) {
+        try {
+            return new ObjectMapper().readValue(Files.readAllBytes(file(name)), Profile.class);
+        } catch (NoSuchFileException e) {
+            throw missing(name);
+        } catch (IOException e) {
+            throw CommandFailure.usage(
+                    file(name) + " cannot be read as a profile: "
+                            + String.valueOf(e.getMessage()).lines().findFirst().orElse(""),
+                    "mend it, or varve profile delete " + name);
+        }
+    }
+
+    private static CommandFailure missing(String name) {
+        return new CommandFailure(
+                ExitStatus.NOT_FOUND,
+                "RESOURCE_NOT_FOUND",
+                "there is no profile " + name,
+                "varve profile list shows them");
+    }
+
+    public List<String> names() throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.map(file -> file.getFileName().toString())
+                    .filter(name -> name.endsWith(ENDING))
+                    .map(name -> name.substring(0, name.length() - ENDING.length()))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    public void put(String name, Profile profile) throws IOException {
+        Path file = file(name);
+        Files.createDirectories(directory);
+        Files.write(file, new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsBytes(profile));
+    }
+
+    public void delete(String name) throws IOException {
+        if (!Files.deleteIfExists(file(name))) {
+            throw missing(name);
+        }
+        if (inUse().filter(name::equals).isPresent()) {
+            useNone();
+        }
+    }
+
+    /** The one for commands that name no cluster. */
+    public Optional<String> inUse() {
+        try {
+            return Files.exists(mark()) ? Profile.given(Files.readString(mark()).strip()) : Optional.empty();
+        } catch (IOException e) {
+            throw CommandFailure.usage(mark() + " cannot be read", "varve profile use --none removes it");
+        }
+    }
+
+    void use(String name) throws IOException {
+        Files.writeString(mark(), name + "\n");
+    }
+
+    void useNone() throws IOException {
+        Files.deleteIfExists(mark());
+    }
+
+    private Path mark() {
+        return directory.resolve("in-use");
+    }
+}

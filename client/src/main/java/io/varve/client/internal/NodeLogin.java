@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.client.internal;
+
+import io.grpc.CallCredentials;
+import io.grpc.ClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.varve.proto.v1.LoginResponse;
+import java.net.SocketAddress;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The token for the calls of one channel. A call that finds none waits for a login. There is a new one after half of a token's life,
+ * after a refusal, and for each new connection, behind which the node may have started again. <i>Thread-safe.</i>
+ */
+final class NodeLogin extends CallCredentials {
+
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+    private final ManagedChannel channel;
+    private final ClientSettings.Login login;
+    private final Executor executor;
+
+    // All guarded by this.
+    private @Nullable CompletableFuture<LoginResponse> token;
+    private @Nullable SocketAddress connection;
+    private long begunNanos;
+
+    /** @param executor one thread */
+    NodeLogin(ManagedChannel channel, ClientSettings.Login login, Executor executor) {
+        this.channel = channel;
+        this.login = login;
+        this.executor = executor;
+    }
+
+    @Override
+    public void applyRequestMetadata(RequestInfo request, Executor ofGrpc, MetadataApplier call) {
+        if (login.isOwner()) {
+            call.apply(header("Varve-Owner " + login.secret().get()));
+            return;
+        }
+        var unused = token(request.getTransportAttrs().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))
+                .whenComplete((answer, failure) -> {
+                    if (failure == null) {
+                        call.apply(header("Varve " + answer.getToken()));
+                    } else {
+                        call.fail(Status.UNAUTHENTICATED.withCause(failure));
+                    }
+                });
+    }
+
+    private synchronized CompletableFuture<LoginResponse> token(@Nullable SocketAddress now) {
+        if (token == null || !Objects.equals(now, connection) || isUsedUp(token)) {
+            connection = now;
+            begunNanos = System.nanoTime();
+            token = CompletableFuture.completedFuture(login)
+                    .thenComposeAsync(who -> new LoginCall(channel, who, executor).start(), executor);
+        }
+        return token;
+    }
+
+    private boolean isUsedUp(CompletableFuture<LoginResponse> one) {
+        return one.isDone()
+                && (one.isCompletedExceptionally()
+                        || System.nanoTime() - begunNanos
+                                > TimeUnit.MILLISECONDS.toNanos(one.join().getLifetimeMs()) / 2);
+    }
+
+    private synchronized void forget() {
+        if (token != null && token.isDone()) {
+            token = null;
+        }
+    }
+
+    private static Metadata header(String value) {
+        Metadata headers = new Metadata();
+        headers.put(AUTHORIZATION, value);
+        return headers;
+    }
+
+    /** Has a call end with what the node said of its login. */
+    <R> ClientCall.Listener<R> watching(ClientCall.Listener<R> listener) {
+        return new SimpleForwardingClientCallListener<>(listener) {
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+                if (status.getCode() != Status.Code.UNAUTHENTICATED) {
+                    super.onClose(status, trailers);
+                    return;
+                }
+                forget();
+                Throwable said = Objects.requireNonNullElse(status.getCause(), status.asRuntimeException(trailers));
+                super.onClose(
+                        Status.fromThrowable(said),
+                        Objects.requireNonNullElse(Status.trailersFromThrowable(said), trailers));
+            }
+        };
+    }
+}

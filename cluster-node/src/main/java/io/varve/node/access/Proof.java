@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.access;
+
+import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.SecurityImage;
+import io.varve.metadata.access.UserImage;
+import io.varve.transport.Revocations;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Who somebody is, and what that rests on. <i>Immutable.</i>
+ *
+ * @param user as they were when their password was checked; null if none was
+ * @param chain the certificates that they were believed by; empty for none
+ */
+public record Proof(String principal, @Nullable UserImage user, List<X509Certificate> chain) {
+
+    /** One that nothing voids. */
+    public static Proof of(String principal) {
+        return new Proof(principal, null, List.of());
+    }
+
+    static Proof of(UserImage user) {
+        return new Proof(Asker.USER + user.name(), user, List.of());
+    }
+
+    static Proof of(List<X509Certificate> chain) {
+        return new Proof(Asker.USER + chain.get(0).getSubjectX500Principal().getName(), null, chain);
+    }
+
+    boolean isForGood() {
+        return user == null && chain.isEmpty();
+    }
+
+    /** Why it counts no more; empty if it does. */
+    String whyVoid(SecurityImage image, long nowMillis) {
+        if (user != null && image.user(user.name()).map(UserImage::index).orElse(-1L) != user.index()) {
+            return "the user " + user.name() + " was changed or deleted";
+        }
+        for (X509Certificate certificate : chain) {
+            String serial = Revocations.serial(certificate);
+            Instant end = certificate.getNotAfter().toInstant();
+            if (image.revoked().contains(serial)) {
+                return "the certificate " + serial + " of " + principal + " is revoked";
+            }
+            if (nowMillis > end.toEpochMilli()) {
+                return "the certificate of " + principal + " expired on " + end;
+            }
+        }
+        return "";
+    }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.groups;
+
+import io.varve.node.access.Rights;
+import io.varve.proto.v1.CommittedOffset;
+import io.varve.proto.v1.FetchOffsetsResponse;
+import io.varve.proto.v1.GroupDescription;
+import io.varve.proto.v1.GroupMember;
+import io.varve.proto.v1.GroupOffset;
+import io.varve.proto.v1.PartitionName;
+import java.util.List;
+import java.util.function.Function;
+
+/** Leaves topics out of what is told of a group that the caller must not know of. *Thread-safe.* */
+record VisibleTopics(Rights rights) {
+
+    FetchOffsetsResponse of(FetchOffsetsResponse all) {
+        return all.toBuilder()
+                .clearOffsets()
+                .addAllOffsets(only(all.getOffsetsList(), CommittedOffset::getTopic))
+                .build();
+    }
+
+    GroupDescription of(GroupDescription all) {
+        return all.toBuilder()
+                .clearOffsets()
+                .addAllOffsets(only(all.getOffsetsList(), GroupOffset::getTopic))
+                .clearMembers()
+                .addAllMembers(all.getMembersList().stream().map(this::of).toList())
+                .build();
+    }
+
+    private GroupMember of(GroupMember all) {
+        return all.toBuilder()
+                .clearSubscribedTopics()
+                .addAllSubscribedTopics(only(all.getSubscribedTopicsList(), name -> name))
+                .clearAssigned()
+                .addAllAssigned(only(all.getAssignedList(), PartitionName::getTopic))
+                .clearTarget()
+                .addAllTarget(only(all.getTargetList(), PartitionName::getTopic))
+                .build();
+    }
+
+    private <T> List<T> only(List<T> all, Function<T, String> topic) {
+        return all.stream().filter(one -> rights.seesTopic(topic.apply(one))).toList();
+    }
+}

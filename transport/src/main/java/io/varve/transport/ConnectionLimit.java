@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.transport;
+
+import io.netty.channel.Channel;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+
+/** So many connections from one address, to all listeners that share it; the next is closed before a byte is read. *Thread-safe.* */
+public final class ConnectionLimit {
+
+    private final int perAddress;
+    private final Map<InetAddress, Integer> open = new ConcurrentHashMap<>();
+    private final LongAdder refused = new LongAdder();
+
+    /** @param perAddress 0 for no limit */
+    public ConnectionLimit(int perAddress) {
+        this.perAddress = perAddress;
+    }
+
+    public static ConnectionLimit none() {
+        return new ConnectionLimit(0);
+    }
+
+    /** Since the start. */
+    public long refused() {
+        return refused.sum();
+    }
+
+    /** Whether a connection that was just accepted stays. */
+    boolean admit(Channel accepted) {
+        if (perAddress == 0 || !(accepted.remoteAddress() instanceof InetSocketAddress remote)) {
+            return true;
+        }
+        InetAddress from = remote.getAddress();
+        if (open.merge(from, 1, Integer::sum) > perAddress) {
+            closed(from);
+            refused.increment();
+            OpeningGuard.tell(remote, "its address has " + perAddress + " already (connections.per.address)");
+            accepted.unsafe().closeForcibly(); // it has no event loop yet
+            return false;
+        }
+        var unused = accepted.closeFuture().addListener(gone -> closed(from));
+        return true;
+    }
+
+    private void closed(InetAddress from) {
+        open.computeIfPresent(from, (address, count) -> count == 1 ? null : count - 1);
+    }
+}
