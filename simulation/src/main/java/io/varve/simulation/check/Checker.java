@@ -67,6 +67,7 @@ public final class Checker implements WorldEvents, ClientEvents {
                 new ProducerStateIsFunctionOfLog(e),
                 new DeletedTopicsStayDeleted(e),
                 new MetadataMatching(e),
+                new AccessKept(e),
                 new OneOwner(e),
                 new ReadersApart(e),
                 positions,

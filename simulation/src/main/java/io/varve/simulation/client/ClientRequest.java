@@ -75,5 +75,5 @@ public sealed interface ClientRequest {
     record Positions(String group, List<PartitionName> partitions) implements OfGroup {}
 
     /** For the active controller; another node refuses with NOT_CONTROLLER. */
-    record Administer(CommandBody body) implements ClientRequest {}
+    record Administer(CommandBody body, String principal) implements ClientRequest {}
 }

@@ -204,6 +204,10 @@ public final class SimOperator {
         wish(new RaiseFeatureLevel(level));
     }
 
+    public void change(String principal, CommandBody.OfSecurity what) {
+        ask(new ClientRequest.Administer(what, principal), ATTEMPTS, () -> done++);
+    }
+
     private static boolean isLost(PartitionImage partition) {
         return !partition.hasLeader()
                 && partition.isr().isEmpty()
@@ -238,14 +242,18 @@ public final class SimOperator {
     }
 
     private void ask(CommandBody body, int attempts, Runnable then) {
+        ask(new ClientRequest.Administer(body, ""), attempts, then);
+    }
+
+    private void ask(ClientRequest.Administer request, int attempts, Runnable then) {
         int node = nodes.get(host.chance(nodes.size()));
-        calls.call(node, new ClientRequest.Administer(body), CALL_TIMEOUT_NANOS, answer -> {
+        calls.call(node, request, CALL_TIMEOUT_NANOS, answer -> {
             if (answer instanceof ClientAnswer.Administered administered) {
                 if (administered.result().rejection().isEmpty()) {
                     then.run();
                 }
             } else if (attempts > 1 && mayRepeat(answer)) {
-                host.after(RETRY_NANOS, () -> ask(body, attempts - 1, then));
+                host.after(RETRY_NANOS, () -> ask(request, attempts - 1, then));
             }
         });
     }

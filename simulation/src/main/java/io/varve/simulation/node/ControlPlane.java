@@ -219,7 +219,7 @@ final class ControlPlane {
     void administer(ClientRequest.Administer request, NodeFront.Reply reply) {
         RequestId id = new RequestId(requester, ++requests);
         var unused = client.execute(
-                        MetadataCommand.unfenced(named(request.body())).once(id))
+                        MetadataCommand.unfenced(named(request.body())).once(id).by(request.principal()))
                 .whenComplete((applied, failure) -> reply.answer(
                         failure == null
                                 ? new ClientAnswer.Administered(applied.result())

@@ -103,6 +103,7 @@ final class Traffic implements World.Administration {
         producers.forEach(SimProducer::start);
         consumers.forEach(SimConsumer::start);
         groups.begin();
+        new AccessTraffic(world, view, operator).begin();
     }
 
     /** Until both topics are there: the first attempts may come before there are enough nodes. */
