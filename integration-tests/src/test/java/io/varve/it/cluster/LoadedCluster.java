@@ -103,8 +103,15 @@ public final class LoadedCluster implements AutoCloseable {
      */
     public static LoadedCluster onto(ClusterProcesses nodes, String topic, SteadyLoad.Settings settings, long seed)
             throws IOException {
+        return onto(nodes, VarveClient.builder().bootstrap(nodes.bootstrap()), topic, settings, seed);
+    }
+
+    /** The same through another way in. */
+    static LoadedCluster onto(
+            ClusterProcesses nodes, VarveClient.Builder way, String topic, SteadyLoad.Settings settings, long seed)
+            throws IOException {
         nodes.startAll();
-        VarveClient client = VarveClient.builder().bootstrap(nodes.bootstrap()).build();
+        VarveClient client = way.build();
         ClusterView view = new ClusterView(client, topic);
         view.awaitAlive(nodes.ids().size());
         client.admin()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.process;
 
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -9,12 +10,14 @@ import java.net.http.HttpResponse;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import javax.net.ssl.SSLContext;
 
 /**
  * A node in a process of its own, started as a user's launcher starts it, but small and quick. Confined to one thread.
@@ -47,7 +50,7 @@ public final class NodeProcess implements AutoCloseable {
     private final NodeFiles files;
     private final Process process;
     private final HttpClient http =
-            HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(1)).build();
+            HttpClient.newBuilder().sslContext(trustingAll()).build();
 
     private NodeProcess(NodeFiles files, Process process) {
         this.files = files;
@@ -118,15 +121,32 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     /** What an operator's browser would get from the HTTP port. */
-    public HttpResponse<String> get(String path) throws IOException {
-        URI uri = URI.create("http://127.0.0.1:" + files.httpPort() + path);
+    public HttpResponse<String> get(String path, String... headers) throws IOException {
+        String scheme = "on".equals(files.settings().get("security")) ? "https" : "http";
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(URI.create(scheme + "://127.0.0.1:" + files.httpPort() + path));
+        if (headers.length > 0) {
+            request.headers(headers);
+        }
         try {
             return http.send(
-                    HttpRequest.newBuilder(uri).timeout(Duration.ofSeconds(2)).build(),
+                    request.timeout(Duration.ofSeconds(scheme.equals("https") ? 20 : 2))
+                            .build(),
                     HttpResponse.BodyHandlers.ofString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
+        }
+    }
+
+    /** Authorities come and go while it runs. */
+    private static SSLContext trustingAll() {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
         }
     }
 
