@@ -17,6 +17,8 @@ import io.varve.metadata.VoterPlan.View;
 import io.varve.metadata.VoterPlan.Wish;
 import io.varve.metadata.VoterSet;
 import io.varve.metadata.VoterSet.Voter;
+import io.varve.metadata.command.CommandBody;
+import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.machine.FeatureLevels;
@@ -40,6 +42,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -201,7 +204,7 @@ public final class VoterChanges {
             } else if (next instanceof HandOver handOver) {
                 int to = handOver.to().nodeId();
                 waitsFor = "node " + to + " is to lead the metadata quorum, as node " + self + " is to lose its vote";
-                await(quorum.handOver(handOver.to().name()));
+                await(quorum.handOver(handOver.to().name()), STEP_SECONDS);
                 throw failed(
                         ErrorReason.ERROR_REASON_NOT_CONTROLLER, "node " + to + " leads the metadata quorum now", "");
             } else if (next instanceof Change change) {
@@ -210,7 +213,7 @@ public final class VoterChanges {
                                 "node " + voter.nodeId() + " has to catch up with the metadata log before it votes")
                         .orElse("a majority has to confirm that " + wish);
                 LOG.info("{}: {} instead of {}", wish, names(change.to()), names(now.voters()));
-                await(quorum.changeVoters(
+                awaitWithEntries(quorum.changeVoters(
                         now, change.to().stream().map(this::complete).toList()));
                 while (quorum.voters().index() <= now.index() && quorum.leader().self()) {
                     Thread.sleep(PAUSE_MILLIS); // it is decided, and about to be applied
@@ -298,9 +301,22 @@ public final class VoterChanges {
             return reachable;
         }
 
-        private static void await(CompletableFuture<Void> step) throws InterruptedException {
+        /**
+         * Ratis learns how far a voter is only from its answer to entries. One that has them all already, as after an answer was lost or
+         * another leader began this, would never count as caught up in a cluster where nothing else happens.
+         */
+        private void awaitWithEntries(CompletableFuture<Void> step) throws InterruptedException {
+            CountDownLatch ended = new CountDownLatch(1);
+            var unused = step.whenComplete((done, failure) -> ended.countDown());
+            for (int i = 0; i < STEP_SECONDS && !ended.await(1, TimeUnit.SECONDS); i++) {
+                var unusedAnswer = quorum.submit(MetadataCommand.unfenced(new CommandBody.NoOp(0, 0)));
+            }
+            await(step, 0);
+        }
+
+        private static void await(CompletableFuture<Void> step, long seconds) throws InterruptedException {
             try {
-                step.get(STEP_SECONDS, TimeUnit.SECONDS);
+                step.get(seconds, TimeUnit.SECONDS);
             } catch (TimeoutException e) {
                 throw failed(
                         ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,

@@ -75,7 +75,8 @@ record ComposeProject(List<String> command, String name, Map<String, String> env
         try {
             if (!process.waitFor(COMMAND_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
                 process.destroyForcibly();
-                throw new IOException(words + " takes more than " + COMMAND_TIMEOUT);
+                String logs = arguments[0].equals("logs") ? "" : run("logs", "--no-color", "--tail", "20");
+                throw new IOException(words + " takes more than " + COMMAND_TIMEOUT + "; the nodes said:\n" + logs);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -49,9 +49,12 @@ import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.grpc.AdminProtocolServiceGrpc;
 import org.apache.ratis.proto.grpc.RaftClientProtocolServiceGrpc;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -345,6 +348,25 @@ class EveryRpcIT {
                             .isEqualTo(Status.Code.PERMISSION_DENIED);
                 }
             }
+        }
+    }
+
+    @Test
+    void shouldNotAnswerForAVoterWhoseAddressItHasTakenOver() throws Exception {
+        var append = AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(RaftRpcRequestProto.newBuilder()
+                        .setReplyId(RaftPeerId.valueOf("lost").toByteString()))
+                .build();
+        try (RawCalls raft =
+                new RawCalls(node.files.raftPort(), showing(node.certificates.issue(Certificates.node(2))))) {
+            assertThat(raft.call(
+                                    RaftServerProtocolServiceGrpc.getAppendEntriesMethod()
+                                            .getFullMethodName(),
+                                    "",
+                                    Empty.parseFrom(append.toByteArray()))
+                            .status()
+                            .getDescription())
+                    .endsWith(", not lost");
         }
     }
 }

@@ -88,7 +88,7 @@ final class RatisStart {
         // Its own threads are in a group of their own: RatisShutdown must not touch those of another voter.
         var name = directory.voterName();
         var threads = new ThreadGroup("raft-" + name);
-        var parameters = DurableVotes.parameters(stateMachine.logNames(), filter);
+        var parameters = DurableVotes.parameters(name, stateMachine.logNames(), filter);
         settings.tls().ifPresent(tls -> RatisTls.add(tls, parameters));
         var builder = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(name))
