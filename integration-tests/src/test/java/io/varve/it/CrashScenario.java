@@ -84,8 +84,10 @@ final class CrashScenario {
     Result runOnceAtRest(long records) throws IOException {
         NodeProcess.format(files);
         NodeProcess node = launchReady();
-        try (VarveClient client =
-                VarveClient.builder().bootstrap(files.bootstrap()).build()) {
+        try (VarveClient client = VarveClient.builder()
+                .bootstrap(files.bootstrap())
+                .requestTimeout(PROGRESS_TIMEOUT)
+                .build()) {
             createTopics(client, ONE_SEGMENT_BYTES);
             ProducingLoad load = new ProducingLoad(client, TOPICS, PARTITIONS, seed);
             try (load) {

@@ -36,7 +36,7 @@ class PowerLossIT {
     @Timeout(900)
     void shouldKeepEveryAcknowledgedRecordThroughPowerLosses() throws IOException {
         try (LoopDisk disk = LoopDisk.create(directory, DISK_MIB)) {
-            Result result = scenario(disk, "io.varve.node.NodeMain").run(POWER_LOSSES);
+            Result result = scenario(disk, "io.varve.node.NodeMain", "5s").run(POWER_LOSSES);
 
             report(result);
             assertThat(result.findings()).as("seed %s", SEED).isEmpty();
@@ -49,7 +49,9 @@ class PowerLossIT {
     @Timeout(300)
     void shouldFindLostRecordsWhenNothingIsForced() throws IOException {
         try (LoopDisk disk = LoopDisk.create(directory, DISK_MIB)) {
-            Result result = scenario(disk, NoFlushNodeMain.class.getName()).runOnceAtRest(RECORDS);
+            // By a checkpoint that got to the disk the node would know of the loss, and let nobody read at all.
+            Result result =
+                    scenario(disk, NoFlushNodeMain.class.getName(), "1h").runOnceAtRest(RECORDS);
 
             assertThat(result.failures()).isEmpty();
             assertThat(result.findings()).extracting(Finding::kind).contains(Finding.Kind.LOST);
@@ -60,14 +62,15 @@ class PowerLossIT {
     @Timeout(300)
     void shouldFindNothingLostWhenTheSameIsForced() throws IOException {
         try (LoopDisk disk = LoopDisk.create(directory, DISK_MIB)) {
-            Result result = scenario(disk, "io.varve.node.NodeMain").runOnceAtRest(RECORDS);
+            Result result = scenario(disk, "io.varve.node.NodeMain", "5s").runOnceAtRest(RECORDS);
 
             assertThat(result.findings()).isEmpty();
         }
     }
 
-    private CrashScenario scenario(LoopDisk disk, String mainClass) throws IOException {
+    private CrashScenario scenario(LoopDisk disk, String mainClass, String checkpointInterval) throws IOException {
         NodeFiles files = NodeFiles.in(directory, disk.directory().resolve("data"))
+                .with("checkpoint.interval.ms", checkpointInterval)
                 .with("disk.watermark.soft.bytes", 0)
                 .with("disk.watermark.hard.bytes", 0);
         CrashScenario.Fault fault = node -> {

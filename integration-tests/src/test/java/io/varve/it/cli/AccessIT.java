@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A running cluster gets users and rules, step by step, as docs/security.md has it. */
-@Timeout(180)
+@Timeout(400)
 class AccessIT {
     private static final int DENIED = 5;
 

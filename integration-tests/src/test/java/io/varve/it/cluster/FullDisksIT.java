@@ -3,6 +3,7 @@ package io.varve.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
 import io.varve.client.NewTopic;
 import io.varve.client.Outcome;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -121,8 +123,13 @@ class FullDisksIT {
         return ClusterOnDisks.withRaftElsewhere(ClusterOnDisks.withoutWatermarks(files));
     }
 
-    /** Within the time that the producer gives it, and by name. */
+    /** A producer whose time ends while an attempt is on its way rightly cannot tell what became of it: then another one tries. */
     private static void assertRefused(ClusterOnDisks home, TopicPartition partition, int leader) {
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertNotApplied(home, partition, leader));
+    }
+
+    /** Within the time that the producer gives it, and by name. */
+    private static void assertNotApplied(ClusterOnDisks home, TopicPartition partition, int leader) {
         try (Producer<byte[], byte[]> producer = home.cluster()
                 .client()
                 .producer()
@@ -131,7 +138,7 @@ class FullDisksIT {
             ProducerRecord<byte[], byte[]> record = ProducerRecord.<byte[], byte[]>of(partition.topic(), new byte[100])
                     .partition(partition.partition());
             VarveException refusal = catchThrowableOfType(VarveException.class, () -> producer.sendSync(record));
-            assertThat(refusal).as("%s, led by node %s", partition, leader).isNotNull();
+            Objects.requireNonNull(refusal, partition + " was stored by node " + leader); // ends all attempts
             assertThat(refusal.reason()).isEqualTo("DISK_FULL");
             assertThat(refusal.outcome()).isEqualTo(Outcome.NOT_APPLIED);
             assertThat(refusal)
