@@ -84,6 +84,9 @@ final class RatisProperties {
         Log.setUnsafeFlushEnabled(p, false);
         Log.setAsyncFlushEnabled(p, false);
         Log.setForceSyncNum(p, UNFLUSHED_ENTRIES_MAX);
+        // With it a follower takes a request for one that it is still writing if both begin at the same index, and
+        // acknowledges entries that it never stores.
+        Log.setAppendEntriesComposeEnabled(p, false);
         // Only behind LogTailCheck.
         Log.setCorruptionPolicy(p, Log.CorruptionPolicy.WARN_AND_RETURN);
     }
