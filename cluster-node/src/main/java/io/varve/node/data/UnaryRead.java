@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.data;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.varve.proto.ErrorReasons;
@@ -21,6 +22,7 @@ import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,6 +41,9 @@ final class UnaryRead implements ReadListener {
     private final int maxBytes;
     private final DataPlane plane;
     private final Partition partition;
+    /** A later delivery that overtook would be the answer, and the caller would never see the earlier one. */
+    private final Executor inTurn;
+
     private final CompletableFuture<ReadResponse> response = new CompletableFuture<>();
     private final CompletableFuture<PartitionReader> reader = new CompletableFuture<>();
     private final AtomicBoolean timeUp = new AtomicBoolean();
@@ -51,6 +56,7 @@ final class UnaryRead implements ReadListener {
         this.maxRecords = maxRecords;
         this.maxBytes = maxBytes;
         this.plane = plane;
+        this.inTurn = MoreExecutors.newSequentialExecutor(plane.answers());
     }
 
     /** Completes on the executor for answers, within about {@code waitMillis}. */
@@ -69,7 +75,7 @@ final class UnaryRead implements ReadListener {
         timeUp.set(true);
         ReadResponse empty = nothing;
         if (empty != null) {
-            plane.answers().execute(() -> response.complete(empty));
+            inTurn.execute(() -> response.complete(empty));
         } // else the first answer, which always comes, ends it
     }
 
@@ -89,26 +95,28 @@ final class UnaryRead implements ReadListener {
             ReadResponse empty = numbers(delivery).setNextOffset(offset).build();
             nothing = empty;
             if (timeUp.get()) {
-                plane.answers().execute(() -> response.complete(empty));
+                inTurn.execute(() -> response.complete(empty));
             }
         } else {
-            plane.answers().execute(() -> decode(delivery));
+            inTurn.execute(() -> decode(delivery));
         }
     }
 
     @Override
     public void onEnd(RejectReason reason, String message) {
-        plane.answers()
-                .execute(() -> response.completeExceptionally(ErrorReasons.toStatus(StatusMapper.withLeader(
-                        StatusMapper.refused(reason, message),
-                        plane.lookup(),
-                        partition.id().topicId(),
-                        partition.id().partition()))));
+        inTurn.execute(() -> response.completeExceptionally(ErrorReasons.toStatus(StatusMapper.withLeader(
+                StatusMapper.refused(reason, message),
+                plane.lookup(),
+                partition.id().topicId(),
+                partition.id().partition()))));
     }
 
     private void decode(Delivery delivery) {
         ByteBuf batches = delivery.batches();
         try {
+            if (response.isDone()) {
+                return;
+            }
             ReadResponse.Builder answer = numbers(delivery);
             long next = decode(batches.nioBuffer(), answer);
             if (answer.getRecordsCount() == 0 && !timeUp.get() && !response.isDone()) { // control batches only: go on

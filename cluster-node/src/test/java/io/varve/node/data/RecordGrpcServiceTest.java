@@ -23,6 +23,7 @@ import io.varve.proto.v1.StoredRecord;
 import io.varve.record.Murmur2;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -262,5 +263,27 @@ class RecordGrpcServiceTest {
             Error error = ErrorReasons.fromThrowable(failure).orElseThrow(() -> new AssertionError(failure));
             assertThat(error.getReason()).isEqualTo(reason);
         });
+    }
+
+    /** Behind a batch that takes long to decode comes one that takes no time, and both are delivered at once. */
+    @Test
+    void shouldBeginAtTheOffsetThatWasAskedForWhicheverDeliveryIsDecodedFirst() {
+        try (DataServer server = new DataServer(path)) {
+            RecordServiceBlockingStub stub = RecordServiceGrpc.newBlockingStub(server.channel);
+            stub.append(request("v").toBuilder()
+                    .setPartition(0)
+                    .addAllRecords(Collections.nCopies(4_000, NewRecord.getDefaultInstance()))
+                    .build());
+            stub.append(request("v".repeat(30_000)).toBuilder().setPartition(0).build());
+            ReadRequest read = ReadRequest.newBuilder()
+                    .setTopic(DataServer.NAME)
+                    .setMaxRecords(5_000)
+                    .setMaxBytes(50_000)
+                    .build();
+
+            for (int i = 0; i < 100; i++) {
+                assertThat(stub.read(read).getRecords(0).getOffset()).isZero();
+            }
+        }
     }
 }
