@@ -79,6 +79,7 @@ public final class OffsetsTopic {
                 CompletableFuture<Void> begun = make();
                 making = begun;
                 var unused = begun.whenComplete((done, failure) -> made());
+                return begun; // if it is done already, the field is null again
             }
             return making;
         }

@@ -83,6 +83,17 @@ class OffsetsTopicTest {
         assertThat(second).isCompleted();
     }
 
+    @Test
+    void shouldPassOnAnAnswerThatIsThereAtOnce() {
+        register(1, FeatureRange.SUPPORTED);
+        var quick = new Controller(
+                command -> CompletableFuture.failedFuture(new IllegalStateException("no")),
+                () -> image,
+                UUID::randomUUID);
+
+        assertThat(new OffsetsTopic(() -> image, quick, 1, 8 << 20).ready()).isCompletedExceptionally();
+    }
+
     private void register(int node, FeatureRange features) {
         image = image.plus(new BrokerRecord(new BrokerImage(
                 node,
