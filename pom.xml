@@ -33,6 +33,8 @@
     <module>cli</module>
     <module>distribution</module>
     <module>client-shaded</module>
+    <module>testkit</module>
+    <module>testcontainers</module>
     <module>integration-tests</module>
   </modules>
 
@@ -53,6 +55,8 @@
     <picocli.version>4.7.7</picocli.version>
     <bouncycastle.version>1.84</bouncycastle.version>
     <progressbar.version>0.10.2</progressbar.version>
+    <!-- The path of its file has it, too: ConsoleFiles. -->
+    <preact.version>10.28.0</preact.version>
     <jctools.version>4.0.7</jctools.version>
     <pcollections.version>4.0.2</pcollections.version>
     <zstd.version>1.5.7-28</zstd.version>
@@ -74,6 +78,8 @@
     <archunit.version>1.5.0</archunit.version>
     <kafka.version>4.3.1</kafka.version>
     <yammer-metrics.version>2.2.0</yammer-metrics.version>
+    <selenium.version>4.53.0</selenium.version>
+    <axe.version>4.11.1</axe.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
     <surefire.version>3.6.1</surefire.version>
@@ -610,6 +616,7 @@
           <java>
             <includes>
               <include>src/*/java/**/*.java</include>
+              <include>examples/*.java</include>
             </includes>
             <palantirJavaFormat>
               <version>2.103.0</version>

@@ -23,6 +23,10 @@ final class ConfigFileOption {
     private Path file;
 
     LoadedConfig load() throws StartFailure {
+        return load(file);
+    }
+
+    static LoadedConfig load(Path file) throws StartFailure {
         try {
             return new ConfigReader(System.getenv(), new TopicDefaultsOfMachine()).readFile(file);
         } catch (ConfigException e) {

@@ -32,7 +32,10 @@ final class RunCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        LoadedConfig loaded = config.load();
+        return run(config.load());
+    }
+
+    static int run(LoadedConfig loaded) throws Exception {
         NodeLogging.apply(loaded.config().identity());
         Logger log = LoggerFactory.getLogger(RunCommand.class);
         loaded.effective().forEach((name, value) -> log.info("setting {}: {}", name, value));

@@ -63,6 +63,8 @@ class ArchitectureTest {
                             "group",
                             "client",
                             "node")),
+            Map.entry("testkit", List.of("record", "client")),
+            Map.entry("testcontainers", List.of()),
             Map.entry("cli", List.of("proto", "client"))));
 
     private static final String PRODUCER_CORE = "io.varve.client.internal.producer..";
@@ -170,6 +172,7 @@ class ArchitectureTest {
                 "io.varve.transport..",
                 "io.varve.node.access..",
                 "io.varve.node.api..",
+                "io.varve.node.console..",
                 "io.varve.node.control..",
                 "io.varve.node.data..",
                 "io.varve.node.groups..",

@@ -10,7 +10,8 @@ import io.varve.client.NewTopic;
 import io.varve.client.Producer;
 import io.varve.client.ProducerRecord;
 import io.varve.client.TopicPartition;
-import io.varve.it.process.RunningNode;
+import io.varve.testkit.VarveCluster;
+import io.varve.testkit.VarveServer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,21 +22,26 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
+@VarveCluster(settings = {"compaction.check.interval.ms=50", "tail.cache.bytes=0"})
 class CompactionIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final int RECORDS = 5000;
     private static final int KEYS = 40;
 
     /** Without memory for readers at the tail, which gives out what is already compacted on disk. */
-    @RegisterExtension
-    static final RunningNode NODE = new RunningNode(Map.of("compaction.check.interval.ms", 50, "tail.cache.bytes", 0));
+    private VarveServer node;
+
+    @BeforeEach
+    void take(VarveServer lent) {
+        node = lent;
+    }
 
     @Test
     void shouldKeepTheLastValueOfEachKeyAndForgetWhatWasDeleted() {
-        TopicPartition partition = NODE.create(NewTopic.of("compacted", 1)
+        TopicPartition partition = create(NewTopic.of("compacted", 1)
                 .config("cleanup.policy", "compact")
                 .config("segment.bytes", 16 * 1024)
                 .config("min.cleanable.dirty.ratio", "0.1")
@@ -62,7 +68,7 @@ class CompactionIT {
 
     @Test
     void shouldCompactNothingUnlessTheTopicSaysSo() {
-        TopicPartition partition = NODE.create(NewTopic.of("kept-whole", 1).config("segment.bytes", 16 * 1024));
+        TopicPartition partition = create(NewTopic.of("kept-whole", 1).config("segment.bytes", 16 * 1024));
         produce(partition.topic());
 
         await().during(Duration.ofMillis(500))
@@ -71,11 +77,11 @@ class CompactionIT {
     }
 
     /** Returns what the last of each key say. */
-    private static Map<String, String> produce(String topic) {
+    private Map<String, String> produce(String topic) {
         Random random = new Random(1);
         Map<String, String> last = new HashMap<>();
         try (Producer<byte[], byte[]> producer =
-                NODE.client().producer().batchSize(2048).build()) {
+                node.client().producer().batchSize(2048).build()) {
             List<CompletableFuture<?>> sent = new ArrayList<>();
             for (int i = 0; i < RECORDS; i++) {
                 String key = "key" + random.nextInt(KEYS);
@@ -94,17 +100,17 @@ class CompactionIT {
         return last;
     }
 
-    private static byte[] bytes(String text) {
+    private byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static String text(byte @Nullable [] bytes) {
+    private String text(byte @Nullable [] bytes) {
         return new String(Objects.requireNonNull(bytes), StandardCharsets.UTF_8);
     }
 
     /** Everything that is left, from the beginning to the end. */
-    private static List<ConsumerRecord<byte[], byte[]>> read(TopicPartition partition) {
-        try (Consumer<byte[], byte[]> consumer = NODE.client().consumer().build()) {
+    private List<ConsumerRecord<byte[], byte[]>> read(TopicPartition partition) {
+        try (Consumer<byte[], byte[]> consumer = node.client().consumer().build()) {
             consumer.assign(List.of(partition));
             consumer.seekToBeginning(List.of(partition));
             List<ConsumerRecord<byte[], byte[]>> all = new ArrayList<>();
@@ -113,5 +119,10 @@ class CompactionIT {
             }
             return all;
         }
+    }
+
+    private TopicPartition create(NewTopic topic) {
+        node.client().admin().createTopic(topic).join();
+        return TopicPartition.of(topic.name(), 0);
     }
 }

@@ -11,36 +11,40 @@ import io.varve.client.ProducerRecord;
 import io.varve.client.Serde;
 import io.varve.client.TopicPartition;
 import io.varve.it.process.Commands;
-import io.varve.it.process.RunningNode;
+import io.varve.testkit.VarveCluster;
+import io.varve.testkit.VarveServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A client of another language, with stubs generated from our .proto files. {@code dev/python-client install} provides what it needs. */
+@VarveCluster
 class PythonClientIT {
     private static final Path SOURCES = Path.of(System.getProperty("varve.sources", ".."));
 
-    @RegisterExtension
-    static final RunningNode NODE = new RunningNode(Map.of());
+    private VarveServer node;
+
+    @BeforeEach
+    void take(VarveServer lent) {
+        node = lent;
+    }
 
     @Test
     void shouldAppendAndReadThroughGeneratedStubs() throws IOException {
         String script = SOURCES.resolve("dev/python-client").toString();
         assumeTrue(runs(script, "check"), "skipped: dev/python-client install (as root) provides what is missing");
-        TopicPartition partition = NODE.create(NewTopic.of("polyglot", 1));
+        TopicPartition partition = create(NewTopic.of("polyglot", 1));
         try (var producer =
-                NODE.client().producer(Serde.string(), Serde.string()).build()) {
+                node.client().producer(Serde.string(), Serde.string()).build()) {
             producer.sendSync(
                     ProducerRecord.of(partition.topic(), "from", "java").header("lang", "java"));
         }
 
-        String said =
-                Commands.run(List.of(script, "append-and-read", NODE.files().bootstrap(), partition.topic()));
+        String said = Commands.run(List.of(script, "append-and-read", node.bootstrap(), partition.topic()));
 
         assertThat(said.lines())
                 .containsExactly(
@@ -52,10 +56,10 @@ class PythonClientIT {
         assertThat(read(partition)).containsExactly("from=java", "from=python", "null=text", "null=null");
     }
 
-    private static List<String> read(TopicPartition partition) {
+    private List<String> read(TopicPartition partition) {
         List<String> read = new ArrayList<>();
         try (Consumer<String, String> consumer =
-                NODE.client().consumer(Serde.string(), Serde.string()).build()) {
+                node.client().consumer(Serde.string(), Serde.string()).build()) {
             consumer.assign(List.of(partition));
             consumer.seekToBeginning(List.of(partition));
             while (read.size() < 4) {
@@ -67,12 +71,17 @@ class PythonClientIT {
         return read;
     }
 
-    private static boolean runs(String... command) {
+    private boolean runs(String... command) {
         try {
             Commands.run(List.of(command));
             return true;
         } catch (IOException e) {
             return false;
         }
+    }
+
+    private TopicPartition create(NewTopic topic) {
+        node.client().admin().createTopic(topic).join();
+        return TopicPartition.of(topic.name(), 0);
     }
 }

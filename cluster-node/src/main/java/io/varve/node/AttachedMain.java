@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.varve.node.bootstrap.Formation;
+import io.varve.node.bootstrap.NodeFormat;
+import io.varve.node.config.LoadedConfig;
+import io.varve.proto.Uuids;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * A node for the test kit: formats and runs in one process, and lives as long as its standard input, so that it never
+ * outlives a test that was killed. It has no command line but the name of its configuration: parsing one takes time.
+ */
+public final class AttachedMain {
+    private AttachedMain() {}
+
+    public static void main(String[] args) {
+        Thread parent = new Thread(AttachedMain::endWithInput, "parent");
+        parent.setDaemon(true);
+        parent.start();
+        try {
+            LoadedConfig loaded = ConfigFileOption.load(Path.of(args[0]));
+            UUID cluster = Uuids.fromText(loaded.config().cluster().clusterId());
+            NodeFormat.format(loaded.config(), Optional.of(cluster), Formation.derived(), true);
+            System.exit(RunCommand.run(loaded));
+        } catch (Exception e) {
+            System.exit(NodeMain.printFailure(e, new PrintWriter(System.err, true, UTF_8)));
+        }
+    }
+
+    private static void endWithInput() {
+        try {
+            System.in.transferTo(OutputStream.nullOutputStream());
+        } catch (IOException e) {
+            // As good as its end.
+        }
+        Runtime.getRuntime().halt(0);
+    }
+}

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
+
+import io.varve.client.Consumer;
+import io.varve.client.NewTopic;
+import io.varve.client.ProducerRecord;
+import io.varve.client.RecordMetadata;
+import io.varve.client.Serde;
+import io.varve.client.Start;
+import io.varve.client.TopicPartition;
+import io.varve.client.VarveClient;
+import io.varve.testkit.MockConsumer;
+import io.varve.testkit.MockProducer;
+import io.varve.testkit.VarveCluster;
+import io.varve.testkit.VarveServer;
+import java.io.File;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.jar.JarFile;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(300)
+class TestKitIT {
+    private static final TopicPartition ORDERS = TopicPartition.of("orders", 0);
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Set<String> LENT = ConcurrentHashMap.newKeySet();
+
+    @RepeatedTest(3)
+    @VarveCluster(topics = "orders")
+    void shouldFindTheSameNodeEmptyWhateverTheLastTestHasLeft(VarveClient client, VarveServer server) {
+        assertThat(client.admin().listTopics().join())
+                .extracting(topic -> topic.name())
+                .containsExactly("orders");
+        assertThat(client.admin().groups().list().join().all()).isEmpty();
+        LENT.add(client.admin().describeCluster().join().clusterId());
+        assertThat(LENT).hasSize(1);
+
+        client.admin().createTopic(NewTopic.of("left", 2)).join();
+        assertThat(client.producer()
+                        .build()
+                        .sendSync(ProducerRecord.of("orders", new byte[1]))
+                        .offset())
+                .isZero();
+        var member =
+                client.consumer().group("billing").startFrom(Start.EARLIEST).build();
+        member.subscribe(List.of("orders"));
+        assertThat(member.poll(PATIENCE)).hasSize(1);
+        member.commit();
+        server.kill(1);
+    }
+
+    @Test
+    @VarveCluster(brokers = 3, topics = "orders")
+    void shouldLetATestStopALeaderAndBringItBack(VarveClient client, VarveServer server) {
+        var producer = client.producer().build();
+        producer.sendSync(ProducerRecord.of("orders", new byte[1]));
+        int leader = producer.partitionsFor("orders").get(0).leader();
+
+        server.stop(leader);
+
+        assertThat(server.log(leader)).contains("RunCommand: stopped");
+        assertThat(producer.sendSync(ProducerRecord.of("orders", new byte[1])).offset())
+                .isEqualTo(1);
+        server.restart();
+        await().atMost(PATIENCE)
+                .until(() -> client.admin().cluster().describeHealth().join().isHealthy());
+    }
+
+    @Test
+    void shouldPassOnWhyANodeDoesNotStart() {
+        assertThatThrownBy(() -> VarveServer.start(1, Map.of("log.levle", "debug")))
+                .hasMessageContaining("INVALID_CONFIG")
+                .hasMessageContaining("log.level");
+    }
+
+    @Test
+    void shouldShowNoClassOfTheNode() throws Exception {
+        try (JarFile kit = new JarFile(new File(VarveServer.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .toURI()))) {
+            assertThat(kit.stream().map(Object::toString).filter(name -> name.endsWith(".class")))
+                    .isNotEmpty()
+                    .allMatch(name -> name.startsWith("io/varve/testkit/"));
+        }
+    }
+
+    @Test
+    @VarveCluster
+    void shouldHaveMocksThatAnswerAsANodeDoes(VarveClient client) {
+        client.admin().createTopic(NewTopic.of("orders", 3)).join();
+        var real = client.producer(Serde.string(), Serde.string()).build();
+        var mock = new MockProducer<>(Serde.string(), Serde.string()).partitions("orders", 3);
+        MockConsumer<String, String> reader = new MockConsumer<>();
+        long now = System.currentTimeMillis();
+        for (int i = 0; i < 30; i++) {
+            var record = ProducerRecord.of("orders", "key " + i, "value " + i).timestamp(now + i);
+            RecordMetadata place = mock.sendSync(record);
+            assertThat(place).isEqualTo(real.sendSync(record));
+            reader.add(record.partition(place.partition()));
+        }
+
+        Instant middle = Instant.ofEpochMilli(now + 15);
+        assertThat(answers(reader, middle))
+                .isEqualTo(answers(
+                        client.consumer(Serde.string(), Serde.string())
+                                .group("g")
+                                .startFrom(Start.EARLIEST)
+                                .build(),
+                        middle));
+    }
+
+    private static List<Object> answers(Consumer<String, String> consumer, Instant time) {
+        List<TopicPartition> one = List.of(ORDERS);
+        List<Object> told = new ArrayList<>(List.of(
+                consumer.beginningOffsets(one),
+                consumer.endOffsets(one),
+                consumer.offsetsForTimes(Map.of(ORDERS, time)),
+                consumer.committed(one)));
+        told.add(catchThrowable(() -> consumer.position(ORDERS)).getClass());
+        consumer.assign(one);
+        told.add(catchThrowable(() -> consumer.subscribe(List.of("orders"))).getClass());
+        consumer.seek(ORDERS, Start.at(time));
+        told.add(consumer.position(ORDERS));
+        consumer.pause(one);
+        told.add(consumer.poll(Duration.ZERO).count());
+        consumer.resume(one);
+        consumer.wakeup();
+        told.add(catchThrowable(() -> consumer.poll(PATIENCE)).getClass());
+        while (!consumer.endOffsets(one).containsValue(consumer.position(ORDERS))) {
+            consumer.poll(PATIENCE).forEach(told::add);
+        }
+        consumer.commit();
+        consumer.committed(one).values().forEach(stored -> told.add(stored.offset()));
+        consumer.close();
+        told.add(catchThrowable(() -> consumer.poll(PATIENCE)).getClass());
+        return told;
+    }
+}

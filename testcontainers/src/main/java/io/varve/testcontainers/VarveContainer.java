@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.testcontainers;
+
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.wait.strategy.Wait;
+import org.testcontainers.images.builder.Transferable;
+import org.testcontainers.utility.DockerImageName;
+
+/**
+ * One node, for Varve's clients and Kafka's. Other containers of its network reach it under its last alias, at port 9171 and,
+ * with Kafka's protocol, at 9094.
+ */
+public class VarveContainer extends GenericContainer<VarveContainer> {
+    private static final int GRPC = 7171;
+    private static final int KAFKA = 9092;
+    private static final int HTTP = 7180;
+    private static final String LISTENERS = "/tmp/listeners";
+
+    /** @param image made from Varve's Dockerfile */
+    public VarveContainer(String image) {
+        this(DockerImageName.parse(image));
+    }
+
+    public VarveContainer(DockerImageName image) {
+        super(image);
+        withExposedPorts(GRPC, KAFKA, HTTP);
+        withEnv("VARVE_BOOTSTRAP", "localhost:9171"); // for commands inside
+        withSetting("disk.watermark.soft.bytes", "0");
+        withSetting("disk.watermark.hard.bytes", "0");
+        // A node tells clients where it is, and that is known only when the container runs.
+        withCreateContainerCmdModifier(create -> create.withEntrypoint(
+                "bash",
+                "-c",
+                "until read -r VARVE_NODE_LISTENERS 2>/dev/null <" + LISTENERS
+                        + "; do sleep 0.05; done; exec /opt/varve/container/entrypoint"));
+        waitingFor(Wait.forHttp("/health/ready").forPort(HTTP).withStartupTimeout(Duration.ofMinutes(2)));
+    }
+
+    /** A setting of the node, by the name that {@code varve node settings} has for it. */
+    public final VarveContainer withSetting(String key, String value) {
+        return withEnv("VARVE_NODE_" + key.toUpperCase(Locale.ROOT).replace('.', '_'), value);
+    }
+
+    /** For Varve's client. */
+    public String getBootstrap() {
+        return getHost() + ":" + getMappedPort(GRPC);
+    }
+
+    /** For {@code bootstrap.servers} of Kafka's clients. */
+    public String getKafkaBootstrap() {
+        return getHost() + ":" + getMappedPort(KAFKA);
+    }
+
+    @Override
+    protected void containerIsStarting(InspectContainerResponse container) {
+        List<String> aliases = getNetworkAliases();
+        String name = getNetwork() == null || aliases.isEmpty()
+                ? container.getConfig().getHostName()
+                : aliases.get(aliases.size() - 1);
+        String listeners = String.join(
+                ",",
+                "network=0.0.0.0:9171@" + name + ":9171",
+                "kafka-network:kafka=0.0.0.0:9094@" + name + ":9094",
+                "host=0.0.0.0:" + GRPC + "@" + getBootstrap(),
+                "kafka:kafka=0.0.0.0:" + KAFKA + "@" + getKafkaBootstrap());
+        copyFileToContainer(Transferable.of(listeners + "\n"), LISTENERS);
+    }
+}

@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.testkit;
+
+import io.varve.client.ErrorCode;
+import io.varve.client.PartitionInfo;
+import io.varve.client.Producer;
+import io.varve.client.ProducerMetrics;
+import io.varve.client.ProducerRecord;
+import io.varve.client.RecordMetadata;
+import io.varve.client.SendCallback;
+import io.varve.client.Serde;
+import io.varve.client.TopicPartition;
+import io.varve.client.VarveException;
+import io.varve.client.errors.SerializationException;
+import io.varve.record.Murmur2;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A producer without a node. Records are serialized, and keys choose partitions, as with a real one. Every topic exists, with
+ * one partition unless {@link #partitions} says otherwise. Sends succeed at once, or after {@link #hold} when the test says
+ * so; callbacks run on the thread that decides. <i>Thread-safe.</i>
+ */
+public final class MockProducer<K, V> implements Producer<K, V> {
+    private final Serde<K> keys;
+    private final Serde<V> values;
+    private final Set<Thread> inCallback = ConcurrentHashMap.newKeySet();
+
+    // All guarded by this.
+    private final Map<String, Integer> partitions = new HashMap<>();
+    private final Map<TopicPartition, Long> endOffsets = new HashMap<>();
+    private final List<ProducerRecord<K, V>> stored = new ArrayList<>();
+    private final Queue<Send<K, V>> waiting = new ArrayDeque<>();
+    private final Queue<VarveException> failures = new ArrayDeque<>();
+    private long failed;
+    private long bytes;
+    private boolean holds;
+    private boolean closed;
+
+    private record Send<K, V>(
+            ProducerRecord<K, V> record, int partition, int bytes, CompletableFuture<RecordMetadata> outcome) {}
+
+    public MockProducer(Serde<K> keys, Serde<V> values) {
+        this.keys = keys;
+        this.values = values;
+    }
+
+    /** Gives a topic so many partitions. */
+    public synchronized MockProducer<K, V> partitions(String topic, int count) {
+        if (count < 1) {
+            throw new IllegalArgumentException("topic " + topic + " needs at least 1 partition, not " + count);
+        }
+        partitions.put(topic, count);
+        return this;
+    }
+
+    /** From now on sends wait for {@link #completeNext}, {@link #failNext}, or a call that waits for them. */
+    public synchronized MockProducer<K, V> hold() {
+        holds = true;
+        return this;
+    }
+
+    /** The records that have succeeded, in that order. */
+    public synchronized List<ProducerRecord<K, V>> history() {
+        return List.copyOf(stored);
+    }
+
+    /** Lets the oldest send that waits succeed; false if none waits. */
+    public boolean completeNext() {
+        Send<K, V> next;
+        RecordMetadata place;
+        synchronized (this) {
+            next = waiting.poll();
+            if (next == null) {
+                return false;
+            }
+            place = store(next);
+        }
+        next.outcome().complete(place);
+        return true;
+    }
+
+    /** Fails the oldest send that waits, or else the next one to come. See {@link MockErrors}. */
+    public void failNext(VarveException error) {
+        Send<K, V> next;
+        synchronized (this) {
+            next = waiting.poll();
+            if (next == null) {
+                failures.add(error);
+                return;
+            }
+            failed++;
+        }
+        next.outcome().completeExceptionally(error);
+    }
+
+    public synchronized boolean isClosed() {
+        return closed;
+    }
+
+    @Override
+    public synchronized CompletableFuture<RecordMetadata> send(ProducerRecord<K, V> record) {
+        if (closed) {
+            throw new IllegalStateException("the producer is closed");
+        }
+        try {
+            Send<K, V> send = placed(record);
+            if (!failures.isEmpty()) {
+                throw failures.remove();
+            }
+            if (holds) {
+                waiting.add(send);
+            } else {
+                send.outcome().complete(store(send));
+            }
+            return send.outcome();
+        } catch (VarveException e) {
+            failed++;
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    @Override
+    public void send(ProducerRecord<K, V> record, SendCallback callback) {
+        var unused = send(record).whenComplete((place, error) -> {
+            boolean isOutermost = inCallback.add(Thread.currentThread());
+            try {
+                callback.onCompletion(place, (VarveException) error);
+            } finally {
+                if (isOutermost) {
+                    inCallback.remove(Thread.currentThread());
+                }
+            }
+        });
+    }
+
+    private void forbidInCallback(String method) {
+        if (inCallback.contains(Thread.currentThread())) {
+            throw new IllegalStateException(method + " inside a callback would wait for itself");
+        }
+    }
+
+    private Send<K, V> placed(ProducerRecord<K, V> record) {
+        byte[] key = serialized(keys, record.topic(), record.key());
+        byte[] value = serialized(values, record.topic(), record.value());
+        int count = partitions.getOrDefault(record.topic(), 1);
+        int partition =
+                Objects.requireNonNullElse(record.partition(), key == null ? 0 : Murmur2.partitionOf(key, count));
+        if (partition >= count) {
+            throw MockErrors.unknown("partition " + partition + " among the " + count + " of topic " + record.topic());
+        }
+        return new Send<>(
+                record,
+                partition,
+                (key == null ? 0 : key.length) + (value == null ? 0 : value.length),
+                new CompletableFuture<>());
+    }
+
+    private static <T> byte @Nullable [] serialized(Serde<T> serde, String topic, @Nullable T data) {
+        try {
+            return data == null ? null : serde.serialize(topic, data);
+        } catch (VarveException e) {
+            throw e;
+        } catch (RuntimeException e) {
+            throw new SerializationException(MockErrors.refusal(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "SERIALIZATION",
+                    "a record for topic " + topic + " could not be serialized: " + e));
+        }
+    }
+
+    private RecordMetadata store(Send<K, V> send) {
+        ProducerRecord<K, V> record = send.record();
+        stored.add(record);
+        bytes += send.bytes();
+        long end = endOffsets.merge(TopicPartition.of(record.topic(), send.partition()), 1L, Long::sum);
+        return new RecordMetadata(
+                record.topic(),
+                send.partition(),
+                end - 1,
+                Objects.requireNonNullElseGet(record.timestampMs(), System::currentTimeMillis));
+    }
+
+    @Override
+    public RecordMetadata sendSync(ProducerRecord<K, V> record) {
+        forbidInCallback("sendSync");
+        CompletableFuture<RecordMetadata> outcome = send(record);
+        flush();
+        try {
+            return outcome.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof VarveException failure ? failure : e;
+        }
+    }
+
+    @Override
+    public List<CompletableFuture<RecordMetadata>> sendAll(List<ProducerRecord<K, V>> records) {
+        return records.stream().map(this::send).toList();
+    }
+
+    @Override
+    public void flush() {
+        forbidInCallback("flush");
+        completeAll();
+    }
+
+    private void completeAll() {
+        while (completeNext()) {
+            // callbacks may send more
+        }
+    }
+
+    @Override
+    public synchronized List<PartitionInfo> partitionsFor(String topic) {
+        return IntStream.range(0, partitions.getOrDefault(topic, 1))
+                .mapToObj(number -> new PartitionInfo(topic, number, 1, 1, List.of(1), List.of(1)))
+                .toList();
+    }
+
+    /** Each record counts as a batch, of the bytes of its key and value. */
+    @Override
+    public synchronized ProducerMetrics metrics() {
+        return new ProducerMetrics(
+                stored.size(),
+                failed,
+                stored.size(),
+                0,
+                bytes,
+                waiting.stream().mapToLong(Send::bytes).sum());
+    }
+
+    @Override
+    public void close() {
+        synchronized (this) {
+            closed = true;
+        }
+        completeAll();
+    }
+
+    /** Without any time, sends that wait fail. */
+    @Override
+    public void close(Duration timeout) {
+        synchronized (this) {
+            closed = true;
+            while (timeout.isZero() && !waiting.isEmpty()) {
+                failNext(MockErrors.timeout());
+            }
+        }
+        close();
+    }
+}
