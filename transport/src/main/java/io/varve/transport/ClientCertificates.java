@@ -82,11 +82,15 @@ public final class ClientCertificates {
 
     /** Has a listener ask for a certificate, and take any or none. */
     static SslContextBuilder askedFor(SslContextBuilder listener) {
+        return listener.clientAuth(ClientAuth.OPTIONAL).trustManager(judgedLater());
+    }
+
+    /** Lets any certificate through the handshake: each call asks whether it is believed. */
+    static AdvancedTlsX509TrustManager judgedLater() {
         try {
-            return listener.clientAuth(ClientAuth.OPTIONAL)
-                    .trustManager(AdvancedTlsX509TrustManager.newBuilder()
-                            .setVerification(AdvancedTlsX509TrustManager.Verification.INSECURELY_SKIP_ALL_VERIFICATION)
-                            .build());
+            return AdvancedTlsX509TrustManager.newBuilder()
+                    .setVerification(AdvancedTlsX509TrustManager.Verification.INSECURELY_SKIP_ALL_VERIFICATION)
+                    .build();
         } catch (CertificateException e) {
             throw new IllegalStateException("this Java cannot do TLS", e);
         }

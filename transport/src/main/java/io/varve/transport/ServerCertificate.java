@@ -57,6 +57,11 @@ public final class ServerCertificate {
         return chain().get(0);
     }
 
+    /** Whether it is for this name or address. */
+    public boolean covers(String host) {
+        return CertificateNames.of(certificate()).covers(host);
+    }
+
     /** The same, and those above it. */
     public List<X509Certificate> chain() {
         return files.chain;
@@ -99,7 +104,7 @@ public final class ServerCertificate {
     public SSLContext forJava() {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(new KeyManager[] {keys}, new TrustManager[0], null);
+            context.init(new KeyManager[] {keys}, new TrustManager[] {ClientCertificates.judgedLater()}, null);
             return context;
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("this Java cannot do TLS", e);

@@ -97,6 +97,8 @@ final class LocalUp implements Callable<Integer> {
 
     private void tellTheWayIn(LocalState up, LocalSecurity security) throws IOException {
         Profiles profiles = new Profiles(console);
+        console.println("console: " + (security.isOn() ? "https" : "http") + "://localhost:"
+                + up.nodes().get(0).addresses().httpPort());
         String own = security.isOn() ? security.saveProfile(profiles, up.bootstrap()) : "";
         if (security.isOn()) {
             console.println("its login is the profile " + own

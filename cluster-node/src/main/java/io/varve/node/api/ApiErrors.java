@@ -29,7 +29,7 @@ public final class ApiErrors {
     }
 
     /** The status that ends a call. What nobody expected is logged under an id that the caller gets. */
-    static StatusRuntimeException toStatus(Throwable failure) {
+    public static StatusRuntimeException toStatus(Throwable failure) {
         Throwable cause = unwrap(failure);
         return cause instanceof StatusRuntimeException status ? status : ErrorReasons.toStatus(toError(cause));
     }

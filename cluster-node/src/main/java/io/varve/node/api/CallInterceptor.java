@@ -42,7 +42,7 @@ public final class CallInterceptor implements ServerInterceptor {
     private static final Metadata.Key<String> CLIENT_ID =
             Metadata.Key.of("x-client-id", Metadata.ASCII_STRING_MARSHALLER);
 
-    private static final Metadata.Key<String> AUTHORIZATION =
+    public static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
     private final ListenerConfig listener;

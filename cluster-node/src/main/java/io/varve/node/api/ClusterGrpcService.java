@@ -160,8 +160,10 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
     public void listNodes(ListNodesRequest request, StreamObserver<ListNodesResponse> observer) {
         String listener = RequestContext.current().listener();
         Replies.send(
-                disks.of(image.get())
-                        .thenApply(told -> NodeListings.list(image.get(), listener, leaders.voters(), told)),
+                disks.reports(image.get())
+                        .thenApply(told -> NodeListings.withTraffic(
+                                NodeListings.list(image.get(), listener, leaders.voters(), NodeDisks.disks(told)),
+                                told)),
                 observer);
     }
 

@@ -32,18 +32,13 @@ public final class NodeDisks {
         this.peers = new PeerQuestions(channels, patience);
     }
 
-    /** By node id, of those that are there to be asked and answer. Never fails. */
-    CompletableFuture<Map<Integer, NodeDisk>> of(MetadataImage image) {
-        return reports(image).thenApply(NodeDisks::disks);
-    }
-
     static Map<Integer, NodeDisk> disks(Map<Integer, InspectDiskResponse> reports) {
         Map<Integer, NodeDisk> disks = new TreeMap<>();
         reports.forEach((id, report) -> disks.put(id, report.getDisk()));
         return disks;
     }
 
-    /** The same with all that they have to tell. */
+    /** By node id, of those that are there to be asked and answer. Never fails. */
     CompletableFuture<Map<Integer, InspectDiskResponse>> reports(MetadataImage image) {
         Map<Integer, CompletableFuture<Optional<InspectDiskResponse>>> asked = new TreeMap<>();
         for (BrokerImage broker : image.brokers().values()) {

@@ -6,6 +6,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.v1.ListNodesResponse;
 import io.varve.proto.v1.NodeDisk;
 import io.varve.proto.v1.NodeListing;
@@ -84,5 +85,16 @@ final class NodeListings {
                 node.setInSyncReplicas(node.getInSyncReplicas() + 1);
             }
         }
+    }
+
+    static ListNodesResponse withTraffic(ListNodesResponse nodes, Map<Integer, InspectDiskResponse> reports) {
+        ListNodesResponse.Builder answer = nodes.toBuilder();
+        for (NodeListing.Builder node : answer.getNodesBuilderList()) {
+            InspectDiskResponse report = reports.get(node.getId());
+            if (report != null && report.hasTraffic()) {
+                node.setTraffic(report.getTraffic());
+            }
+        }
+        return answer.build();
     }
 }

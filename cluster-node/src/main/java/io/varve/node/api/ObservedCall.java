@@ -5,6 +5,8 @@ import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.varve.proto.v1.AppendRequest;
+import io.varve.proto.v1.ReadResponse;
 import io.varve.transport.ProduceBatch;
 import io.varve.transport.SubscribeBatches;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -50,6 +52,12 @@ final class ObservedCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, R
     private static int payloadBytes(Object message) {
         if (message instanceof ProduceBatch produce) {
             return produce.batch().readableBytes();
+        }
+        if (message instanceof AppendRequest append) {
+            return append.getSerializedSize();
+        }
+        if (message instanceof ReadResponse read) {
+            return read.getRecordsCount() == 0 ? 0 : read.getSerializedSize();
         }
         return message instanceof SubscribeBatches subscribe
                 ? subscribe.batches().readableBytes()

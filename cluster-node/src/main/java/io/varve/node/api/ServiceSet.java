@@ -30,7 +30,7 @@ public record ServiceSet(
             SecurityGrpcService security,
             LoginGrpcService logins) {}
 
-    List<ServerServiceDefinition> definitions() {
+    public List<ServerServiceDefinition> definitions() {
         return Stream.<BindableService>of(
                         topics,
                         configs,

@@ -170,6 +170,10 @@ final class AccessStep implements NodeStep {
         return new Authenticator(Objects.requireNonNull(passwords), tokens, certificate.ofClients(), owner, control());
     }
 
+    Tokens tokens() {
+        return tokens;
+    }
+
     LoginGrpcService logins() {
         return new LoginGrpcService(Objects.requireNonNull(passwords), tokens);
     }

@@ -10,7 +10,6 @@ import io.varve.node.config.NodeConfig;
 import io.varve.node.http.NodeHealth;
 import io.varve.node.metrics.CallMetrics;
 import io.varve.node.metrics.GroupMetrics;
-import io.varve.node.metrics.LatencyMetrics;
 import io.varve.node.metrics.NodeGauges;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.metrics.PartitionMetrics;
@@ -68,8 +67,8 @@ public final class ClusterNode implements AutoCloseable {
                 config.storage().directory(),
                 health,
                 why -> threads.loops().diskFull(why.orElse(null)));
-        var times = new LatencyMetrics(metrics.registry());
-        var data = new DataDirectoryStep(config, new TimedFiles(files, times::flushed));
+        var calls = new CallMetrics(metrics.registry());
+        var data = new DataDirectoryStep(config, new TimedFiles(files, metrics.times()::flushed));
 
         var peers = new PeerListenerStep(config, addresses, threads, certificate);
         var quorum =
@@ -94,9 +93,8 @@ public final class ClusterNode implements AutoCloseable {
         this.partitions = new PartitionsStep(base, push, groups, changes, () -> stopWanted, this::metadataLost);
         var upkeep = new UpkeepStep(config, data, partitions, disk, health, tasks);
         var scrub = new ScrubStep(config.storage().scrub(), data, metrics, tasks);
-        var services = new ServicesStep(base, partitions, groups, changes, disk, health, times, loaded.settings());
-        this.listeners = new ListenersStep(
-                config, addresses, threads, services, certificate, access, new CallMetrics(metrics.registry()));
+        var services = new ServicesStep(base, partitions, groups, changes, disk, health, metrics, loaded.settings());
+        this.listeners = new ListenersStep(config, addresses, threads, services, certificate, access, calls);
         this.steps = new StepSequence(
                 List.of(
                         certificate,
@@ -116,7 +114,8 @@ public final class ClusterNode implements AutoCloseable {
                         scrub,
                         access,
                         services,
-                        listeners),
+                        listeners,
+                        new ConsoleStep(config.network(), http, services, access, calls)),
                 step -> health.report(COMPONENT, "STARTING", "the node is starting: " + step));
     }
 

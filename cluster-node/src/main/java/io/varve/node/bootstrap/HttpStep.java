@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import com.sun.net.httpserver.HttpHandler;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.NetworkConfig;
 import io.varve.node.http.HttpEndpoint;
@@ -56,6 +57,11 @@ final class HttpStep implements NodeStep {
         } catch (IOException e) {
             throw Addresses.failure(SETTING, bind, e);
         }
+    }
+
+    /** For all paths but those of health and metrics. */
+    void serve(HttpHandler console) {
+        Objects.requireNonNull(endpoint).serve(console);
     }
 
     /** Where it listens. */

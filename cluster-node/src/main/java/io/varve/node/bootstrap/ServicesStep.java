@@ -37,7 +37,6 @@ import io.varve.node.data.ByteBudget;
 import io.varve.node.data.ConsumeGrpcService;
 import io.varve.node.data.DataLimits;
 import io.varve.node.data.DataPlane;
-import io.varve.node.data.DataTimes;
 import io.varve.node.data.ForwardGrpcService;
 import io.varve.node.data.ForwardedCalls;
 import io.varve.node.data.KafkaRecords;
@@ -48,6 +47,7 @@ import io.varve.node.data.RecordDeletions;
 import io.varve.node.data.RecordGrpcService;
 import io.varve.node.groups.GroupGrpcService;
 import io.varve.node.http.NodeHealth;
+import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.proto.Release;
@@ -74,7 +74,7 @@ final class ServicesStep implements NodeStep {
     private final ChangeBell changes;
     private final DiskWatch disk;
     private final NodeHealth health;
-    private final DataTimes times;
+    private final NodeMetrics metrics;
     private final List<NodeSetting> settings;
     private @Nullable ServiceSet set;
     private @Nullable KafkaNode kafka;
@@ -87,7 +87,7 @@ final class ServicesStep implements NodeStep {
             ChangeBell changes,
             DiskWatch disk,
             NodeHealth health,
-            DataTimes times,
+            NodeMetrics metrics,
             List<NodeSetting> settings) {
         this.base = base;
         this.config = base.config();
@@ -96,7 +96,7 @@ final class ServicesStep implements NodeStep {
         this.changes = changes;
         this.disk = disk;
         this.health = health;
-        this.times = times;
+        this.metrics = metrics;
         this.settings = settings;
     }
 
@@ -140,7 +140,7 @@ final class ServicesStep implements NodeStep {
                         base.access().logins()),
                 metadata,
                 new ProduceGrpcService(plane, producerIds),
-                new ConsumeGrpcService(plane),
+                new ConsumeGrpcService(plane, elsewhere),
                 new RecordGrpcService(plane, elsewhere),
                 groupCalls);
         kafka = new KafkaNode(
@@ -249,6 +249,7 @@ final class ServicesStep implements NodeStep {
     private InspectDiskResponse ownReport() {
         return InspectDiskResponse.newBuilder()
                 .setDisk(ownDisk())
+                .setTraffic(metrics.traffic())
                 .addAllProblems(NodeTroubles.of(config.identity().id(), health))
                 .addAllProblems(unprotected())
                 .build();
@@ -303,7 +304,7 @@ final class ServicesStep implements NodeStep {
                 base.threads().calls(),
                 PooledByteBufAllocator.DEFAULT,
                 DataLimits.forBatchesUpTo(config.memory().maxBatchBytes()),
-                times);
+                metrics.times());
     }
 
     /** Appends are taken as far as the disk lets them. */

@@ -57,8 +57,10 @@ final class SettingKeys {
             "whoever runs nodes that reach each other by other addresses than they listen on");
     static final SettingKey<HostPort> RAFT_BIND =
             address("raft.bind", new HostPort("127.0.0.1", 7173), "whoever runs several nodes: reachable by them only");
-    static final SettingKey<HostPort> HTTP_BIND =
-            address("http.bind", new HostPort("127.0.0.1", 7180), "whoever collects metrics or checks health");
+    static final SettingKey<HostPort> HTTP_BIND = address(
+            "http.bind",
+            new HostPort("127.0.0.1", 7180),
+            "whoever looks at the console, collects metrics or checks health");
 
     static final SettingKey<String> TLS_DIRECTORY = new SettingKey<>(
             "tls.directory",

@@ -2,6 +2,7 @@
 package io.varve.node.data;
 
 import io.grpc.BindableService;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -16,15 +17,20 @@ import io.varve.proto.v1.SubscribeRequest;
 import io.varve.transport.BulkMethods;
 import io.varve.transport.SubscribeBatches;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** {@code varve.v1.ConsumeService}. *Thread-safe.* */
 public final class ConsumeGrpcService implements BindableService, AutoCloseable {
     private final DataPlane plane;
     private final OffsetQueries queries;
+    private final @Nullable LeaderOffsets anywhere;
     private final Set<SubscribeStream> streams = ConcurrentHashMap.newKeySet();
 
-    public ConsumeGrpcService(DataPlane plane) {
+    /** @param leaders the way to other nodes; null for a node without any */
+    public ConsumeGrpcService(DataPlane plane, @Nullable LeaderCalls leaders) {
+        this.anywhere = leaders == null ? null : new LeaderOffsets(plane.lookup(), leaders);
         this.plane = plane;
         this.queries = new OffsetQueries(plane.lookup());
     }
@@ -56,7 +62,13 @@ public final class ConsumeGrpcService implements BindableService, AutoCloseable 
     }
 
     private void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> observer) {
-        UnaryAnswers.send(queries.answer(request), observer, plane.answers(), () -> {});
+        CompletableFuture<ListOffsetsResponse> answer = anywhere != null && request.getForward()
+                ? anywhere.find(request.getQueriesList(), Context.current().getDeadline())
+                        .thenApply(found -> ListOffsetsResponse.newBuilder()
+                                .addAllResults(found)
+                                .build())
+                : queries.answer(request);
+        UnaryAnswers.send(answer, observer, plane.answers(), () -> {});
     }
 
     /** Streams that clients have open. */

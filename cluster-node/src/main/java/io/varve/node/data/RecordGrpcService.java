@@ -74,7 +74,7 @@ public final class RecordGrpcService extends RecordServiceGrpc.RecordServiceImpl
         CompletableFuture<ReadResponse> answer = read(request);
         UnaryAnswers.send(
                 answer.thenApplyAsync(
-                        done -> done.toBuilder()
+                        done -> wanted(done, request)
                                 .setThrottleMs(caller.consumed(done.getSerializedSize()))
                                 .build(),
                         plane.answers()),
@@ -92,6 +92,17 @@ public final class RecordGrpcService extends RecordServiceGrpc.RecordServiceImpl
         return others == null || leader == 0
                 ? calls.read(request)
                 : others.read(leader, request, Context.current().getDeadline());
+    }
+
+    private static ReadResponse.Builder wanted(ReadResponse read, ReadRequest request) {
+        if (!request.hasKey()) {
+            return read.toBuilder();
+        }
+        return read.toBuilder()
+                .clearRecords()
+                .addAllRecords(read.getRecordsList().stream()
+                        .filter(record -> record.hasKey() && record.getKey().equals(request.getKey()))
+                        .toList());
     }
 
     /** A single call has no stream that could be left unread. */

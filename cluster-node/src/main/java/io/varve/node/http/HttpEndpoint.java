@@ -6,13 +6,19 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
+import io.varve.node.metrics.NodeMetrics;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -27,11 +33,17 @@ public final class HttpEndpoint implements AutoCloseable {
 
     private static final int QUEUED_REQUESTS = 64;
     private static final int BACKLOG = 16;
+    private static final int SEND_SECONDS = 10;
+
+    /** The server keeps twice the largest write for as long as a connection lives. */
+    private static final int WRITE_BYTES = 16 << 10;
 
     static {
         // Somebody who sends or reads one byte a minute may not keep a thread (seconds).
         System.setProperty("sun.net.httpserver.maxReqTime", "10");
-        System.setProperty("sun.net.httpserver.maxRspTime", "10");
+        System.setProperty("sun.net.httpserver.maxRspTime", "30");
+        // Head and body are written apart: the second would wait 40 ms for the first to be acknowledged.
+        System.setProperty("sun.net.httpserver.nodelay", "true");
     }
 
     private final HttpServer server;
@@ -65,7 +77,14 @@ public final class HttpEndpoint implements AutoCloseable {
             return HttpServer.create(bind, BACKLOG);
         }
         HttpsServer server = HttpsServer.create(bind, BACKLOG);
-        server.setHttpsConfigurator(new HttpsConfigurator(security.tls()));
+        server.setHttpsConfigurator(new HttpsConfigurator(security.tls()) {
+            @Override
+            public void configure(HttpsParameters connection) {
+                var parameters = getSSLContext().getDefaultSSLParameters();
+                parameters.setWantClientAuth(true); // a login at the console
+                connection.setSSLParameters(parameters);
+            }
+        });
         return server;
     }
 
@@ -76,6 +95,11 @@ public final class HttpEndpoint implements AutoCloseable {
         HttpEndpoint endpoint = new HttpEndpoint(bind, security, health, metrics);
         endpoint.server.start();
         return endpoint;
+    }
+
+    /** Gives it all other paths. It must not wait on these threads. */
+    public void serve(HttpHandler console) {
+        server.createContext("/", console);
     }
 
     public int port() {
@@ -113,7 +137,14 @@ public final class HttpEndpoint implements AutoCloseable {
             send(exchange, 401, "text/plain", "metrics need the bearer token in this node's http.token.file\n");
             return;
         }
-        send(exchange, 200, "text/plain; version=0.0.4; charset=utf-8", metrics.get());
+        String scrape = metrics.get();
+        boolean onlyCurrent =
+                "deprecated=false".equalsIgnoreCase(exchange.getRequestURI().getQuery());
+        send(
+                exchange,
+                200,
+                "text/plain; version=0.0.4; charset=utf-8",
+                onlyCurrent ? NodeMetrics.withoutDeprecated(scrape) : scrape);
     }
 
     private void sendJson(HttpExchange exchange, boolean ok, Map<String, ?> body) throws IOException {
@@ -138,14 +169,37 @@ public final class HttpEndpoint implements AutoCloseable {
         };
     }
 
-    private static void send(HttpExchange exchange, int status, String type, String body) throws IOException {
+    /**
+     * The whole answer; to HEAD without its body. A write that stands still is interrupted, which closes the connection: the
+     * server's own limit would wait for it, with a lock that every other request needs.
+     */
+    public static void send(HttpExchange exchange, int status, String type, String body) throws IOException {
+        FutureTask<Boolean> writing = new FutureTask<>(() -> {
+            write(exchange, status, type, body);
+            return true;
+        });
+        CompletableFuture<Boolean> watch = new CompletableFuture<>();
+        var unused = watch.orTimeout(SEND_SECONDS, TimeUnit.SECONDS).exceptionally(late -> writing.cancel(true));
+        writing.run();
+        watch.complete(true);
+        try {
+            writing.get();
+        } catch (ExecutionException | CancellationException | InterruptedException e) {
+            throw new IOException("the answer was not taken", e);
+        }
+    }
+
+    private static void write(HttpExchange exchange, int status, String type, String body) throws IOException {
         byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
         exchange.getResponseHeaders().set("Content-Type", type);
         if (exchange.getRequestMethod().equals("HEAD")) {
             exchange.sendResponseHeaders(status, -1);
         } else {
             exchange.sendResponseHeaders(status, bytes.length);
-            exchange.getResponseBody().write(bytes);
+            for (int at = 0; at < bytes.length; at += WRITE_BYTES) {
+                exchange.getResponseBody().write(bytes, at, Math.min(WRITE_BYTES, bytes.length - at));
+            }
+            exchange.getResponseBody().flush();
         }
     }
 }

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /** Calls, messages and bytes of record batches, by method. <i>Thread-safe.</i> */
 public final class CallMetrics implements CallObserver {
 
+    static final String RECEIVED_BYTES = "varve.batches.received.bytes";
+    static final String SENT_BYTES = "varve.batches.sent.bytes";
+
     private final MeterRegistry registry;
     private final Map<String, MethodCounters> methods = new ConcurrentHashMap<>();
     private final Map<String, Counter> ended = new ConcurrentHashMap<>();
@@ -46,7 +49,7 @@ public final class CallMetrics implements CallObserver {
             if (payloadBytes > 0) {
                 Counter bytes = receivedBytes;
                 if (bytes == null) {
-                    bytes = counter("varve.batches.received.bytes", "bytes of record batches from clients", method);
+                    bytes = counter(RECEIVED_BYTES, "bytes of record batches from clients", method);
                     receivedBytes = bytes;
                 }
                 bytes.increment(payloadBytes);
@@ -58,7 +61,7 @@ public final class CallMetrics implements CallObserver {
             if (payloadBytes > 0) {
                 Counter bytes = sentBytes;
                 if (bytes == null) {
-                    bytes = counter("varve.batches.sent.bytes", "bytes of record batches to clients", method);
+                    bytes = counter(SENT_BYTES, "bytes of record batches to clients", method);
                     sentBytes = bytes;
                 }
                 bytes.increment(payloadBytes);

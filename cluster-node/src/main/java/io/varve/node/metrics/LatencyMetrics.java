@@ -4,6 +4,7 @@ package io.varve.node.metrics;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.varve.node.data.DataTimes;
+import io.varve.proto.v1.Latencies;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -26,7 +27,8 @@ public final class LatencyMetrics implements DataTimes {
                     1_000_000,
                     2_500_000,
                     5_000_000,
-                    10_000_000)
+                    10_000_000,
+                    60_000_000)
             .mapToObj(micros -> Duration.ofNanos(TimeUnit.MICROSECONDS.toNanos(micros)))
             .toArray(Duration[]::new);
 
@@ -65,5 +67,26 @@ public final class LatencyMetrics implements DataTimes {
 
     public void flushed(long nanos) {
         flushes.record(nanos, TimeUnit.NANOSECONDS);
+    }
+
+    Latencies ofAppends() {
+        return counted(appends);
+    }
+
+    Latencies ofFlushes() {
+        return counted(flushes);
+    }
+
+    /** Without the timer's own count, which is of another moment: the difference would look like very slow ones. */
+    private static Latencies counted(Timer timer) {
+        var now = timer.takeSnapshot();
+        Latencies.Builder told = Latencies.newBuilder();
+        for (var bucket : now.histogramCounts()) {
+            if (bucket.bucket(TimeUnit.NANOSECONDS) <= BOUNDS[BOUNDS.length - 1].toNanos()) {
+                told.addBoundsMicros((long) bucket.bucket(TimeUnit.MICROSECONDS))
+                        .addCounts((long) bucket.count());
+            }
+        }
+        return told.build();
     }
 }

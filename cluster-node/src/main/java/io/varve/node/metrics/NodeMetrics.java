@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.metrics;
 
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -15,16 +16,21 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.prometheus.metrics.model.registry.MultiCollector;
+import io.varve.proto.v1.NodeTraffic;
 import java.lang.management.ManagementFactory;
+import java.util.concurrent.TimeUnit;
 
 /** The node's registry, with the metrics of the process and the JVM in it. <i>Thread-safe.</i> */
 public final class NodeMetrics implements AutoCloseable {
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gc = new JvmGcMetrics();
+    private final long startNanos = System.nanoTime();
+    private final LatencyMetrics times;
 
     public NodeMetrics(int nodeId, String version) {
         registry.config().meterFilter(new ReplacedNames());
+        times = new LatencyMetrics(registry);
         Gauge.builder("varve.node.info", () -> 1)
                 .description("1, with the node's id and version as labels")
                 .tags("node", Integer.toString(nodeId), "version", version)
@@ -67,9 +73,45 @@ public final class NodeMetrics implements AutoCloseable {
         registry.getPrometheusRegistry().register(rows);
     }
 
+    public LatencyMetrics times() {
+        return times;
+    }
+
+    /** The few numbers that the console plots. */
+    public NodeTraffic traffic() {
+        return NodeTraffic.newBuilder()
+                .setUptimeMs(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos))
+                .setProducedBytes(sum(CallMetrics.RECEIVED_BYTES))
+                .setConsumedBytes(sum(CallMetrics.SENT_BYTES))
+                .setProduce(times.ofAppends())
+                .setFlush(times.ofFlushes())
+                .build();
+    }
+
+    private long sum(String counter) {
+        return (long) registry.find(counter).counters().stream()
+                .mapToDouble(Counter::count)
+                .sum();
+    }
+
     /** Everything as Prometheus text. */
     public String scrape() {
         return registry.scrape();
+    }
+
+    /** A scrape without the names that have better ones now. */
+    public static String withoutDeprecated(String scrape) {
+        StringBuilder kept = new StringBuilder();
+        boolean isDeprecated = false;
+        for (String line : scrape.lines().toList()) {
+            if (line.startsWith("# HELP ")) {
+                isDeprecated = line.contains(" " + ReplacedNames.DEPRECATED);
+            }
+            if (!isDeprecated) {
+                kept.append(line).append('\n');
+            }
+        }
+        return kept.toString();
     }
 
     @Override

@@ -150,7 +150,7 @@ final class DataServer implements AutoCloseable {
                     setup.times);
             AtomicLong ids = new AtomicLong(1000);
             produce = new ProduceGrpcService(plane, () -> CompletableFuture.completedFuture(ids.getAndIncrement()));
-            consume = new ConsumeGrpcService(plane);
+            consume = new ConsumeGrpcService(plane, null);
             server = new ServerFactory(eventLoops, ServerSettings.forBatchesUpTo(MAX_BATCH), answers)
                     .create(
                             new InetSocketAddress("127.0.0.1", 0),

@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -74,5 +78,23 @@ class HttpEndpointTest {
 
     private HttpRequest.Builder request(String path) {
         return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + endpoint.port() + path));
+    }
+
+    @Test
+    void shouldGiveUpOnSomebodyWhoDoesNotTakeTheAnswer() throws Exception {
+        CompletableFuture<IOException> ended = new CompletableFuture<>();
+        endpoint.serve(exchange -> {
+            try (exchange) {
+                HttpEndpoint.send(exchange, 200, "text/plain", "x".repeat(32 << 20));
+            } catch (IOException e) {
+                ended.complete(e);
+            }
+        });
+        try (Socket stalled = new Socket(InetAddress.getLoopbackAddress(), endpoint.port())) {
+            stalled.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(UTF_8));
+
+            assertThat(ended.get(2, TimeUnit.MINUTES)).hasMessageContaining("was not taken");
+            assertThat(get("/health/live").statusCode()).isEqualTo(200);
+        }
     }
 }

@@ -3,15 +3,30 @@ package io.varve.it.process;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Assumptions;
 
 /** Runs short commands of the system. */
 public final class Commands {
     private static final long TIMEOUT_SECONDS = 180;
 
     private Commands() {}
+
+    /** Where a program is on the PATH. A test that needs one that is not installed is skipped. */
+    public static String assumed(String program) {
+        Optional<Path> found = Stream.of(System.getenv("PATH").split(":", -1))
+                .map(directory -> Path.of(directory, program))
+                .filter(Files::isExecutable)
+                .findFirst();
+        Assumptions.assumeTrue(found.isPresent(), program + " is not installed; .ci/run says where it comes from");
+        return found.orElseThrow().toString();
+    }
 
     /**
      * @return standard output and error
@@ -22,7 +37,7 @@ public final class Commands {
     }
 
     /** The same with more variables in its environment. */
-    static String run(List<String> command, Map<String, String> environment) throws IOException {
+    public static String run(List<String> command, Map<String, String> environment) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().putAll(environment);
         Process process = builder.start();

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.bootstrap;
+
+import io.varve.node.api.CallObserver;
+import io.varve.node.config.ListenerConfig;
+import io.varve.node.config.NetworkConfig;
+import io.varve.node.console.ConsoleCalls;
+import io.varve.node.console.ConsoleHandler;
+import io.varve.node.console.SameSite;
+import io.varve.transport.ServerCertificate;
+import org.jspecify.annotations.Nullable;
+
+/** The console at the HTTP port: one more way to the public services, so it comes after them. */
+final class ConsoleStep implements NodeStep {
+    private final NetworkConfig network;
+    private final HttpStep http;
+    private final ServicesStep services;
+    private final AccessStep access;
+    private final CallObserver observer;
+    private @Nullable ConsoleHandler console;
+
+    ConsoleStep(NetworkConfig network, HttpStep http, ServicesStep services, AccessStep access, CallObserver observer) {
+        this.network = network;
+        this.http = http;
+        this.services = services;
+        this.access = access;
+        this.observer = observer;
+    }
+
+    @Override
+    public String name() {
+        return "console";
+    }
+
+    @Override
+    public void start() {
+        ServerCertificate shown = access.certificate().forHttp();
+        // Never the easier way in.
+        boolean mustLogIn =
+                network.security().isOn() || network.listeners().stream().anyMatch(ListenerConfig::mustLogIn);
+        // Under the name of a listener, whose addresses answers then have.
+        String name = network.listeners().stream()
+                .filter(listener -> listener.protocol() == ListenerConfig.Protocol.GRPC)
+                .findFirst()
+                .orElseThrow()
+                .name();
+        var way = new ListenerConfig(
+                name,
+                ListenerConfig.Protocol.GRPC,
+                http.address(),
+                http.address(),
+                false,
+                shown != null,
+                mustLogIn,
+                null);
+        console = new ConsoleHandler(
+                new SameSite(shown == null ? null : shown::covers),
+                new ConsoleCalls(way, services.set(), access.gate(), access.tokens(), observer));
+        http.serve(console);
+    }
+
+    @Override
+    public void stop() {
+        if (console != null) {
+            console.close();
+        }
+    }
+}

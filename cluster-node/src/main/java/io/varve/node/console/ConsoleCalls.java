@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.console;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpsExchange;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.varve.kafka.port.Origin;
+import io.varve.metadata.access.UserImage;
+import io.varve.metadata.runtime.SteadyTimer;
+import io.varve.metadata.runtime.TaskWatch;
+import io.varve.node.access.Authenticator;
+import io.varve.node.access.Tokens;
+import io.varve.node.api.ApiErrors;
+import io.varve.node.api.CallInterceptor;
+import io.varve.node.api.CallObserver;
+import io.varve.node.api.ServiceSet;
+import io.varve.node.config.ListenerConfig;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.LoginResponse;
+import io.varve.proto.v1.ReadRequest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a call of the public API of a request over HTTP. It passes the interceptor of all calls with the browser's own address
+ * and login, so rules, quotas and the audit log see no difference. <i>Thread-safe.</i>
+ */
+public final class ConsoleCalls implements AutoCloseable {
+    /** None of them changes anything. */
+    private static final Set<String> OFFERED = Set.of(
+            "WhoAmI",
+            "DescribeCluster",
+            "ListNodes",
+            "Explain",
+            "ListTopics",
+            "DescribeTopics",
+            "ListPartitions",
+            "DescribePartition",
+            "ListGroups",
+            "DescribeGroups",
+            "ListOffsets",
+            "Read");
+
+    /** Methods end by it with what they have; who is still silent two seconds later is given up. */
+    private static final long DEADLINE_SECONDS = 6;
+
+    private static final long PATIENCE_SECONDS = DEADLINE_SECONDS + 2;
+
+    /** As JSON, records take several times their bytes of heap. */
+    private static final int READ_BYTES = 1 << 20;
+
+    private static final int READ_RECORDS = 5_000;
+
+    private final SteadyTimer deadlines = new SteadyTimer("console-deadlines", TaskWatch.NONE);
+
+    private final String listener;
+    private final Authenticator authenticator;
+    private final Tokens tokens;
+    private final CallInterceptor interceptor;
+    private final Map<String, ServerMethodDefinition<?, ?>> methods;
+
+    public ConsoleCalls(
+            ListenerConfig way, ServiceSet services, CallInterceptor.Gate gate, Tokens tokens, CallObserver observer) {
+        List<ServerServiceDefinition> all = services.definitions();
+        this.listener = way.name();
+        this.authenticator = gate.authenticator();
+        this.tokens = tokens;
+        this.interceptor = new CallInterceptor(
+                way,
+                gate,
+                all.stream().map(ServerServiceDefinition::getServiceDescriptor).toList(),
+                observer);
+        this.methods = all.stream()
+                .flatMap(service -> service.getMethods().stream())
+                .filter(method -> OFFERED.contains(name(method)))
+                .collect(Collectors.toUnmodifiableMap(ConsoleCalls::name, method -> method));
+    }
+
+    private static String name(ServerMethodDefinition<?, ?> method) {
+        return String.valueOf(method.getMethodDescriptor().getBareMethodName());
+    }
+
+    /** Waits for the answer; throws the status that the call has ended with. */
+    Message call(String name, String json, HttpExchange from) {
+        if (name.equals("Login")) {
+            return login(from);
+        }
+        ServerMethodDefinition<?, ?> method = methods.get(name);
+        if (method == null) {
+            throw Status.UNIMPLEMENTED
+                    .withDescription("the console has no call of this name; it only reads")
+                    .asRuntimeException();
+        }
+        return run(method, json, from);
+    }
+
+    /** A token for a password, so that the page need not keep that. */
+    private LoginResponse login(HttpExchange from) {
+        InetAddress address = from.getRemoteAddress().getAddress();
+        var way = new Authenticator.Way(
+                new Origin(listener, address.getHostAddress()), address.isLoopbackAddress(), tls(from), true);
+        String shown = from.getRequestHeaders().getFirst("Authorization");
+        // A token that bought the next one would never end.
+        if (shown == null || !shown.toLowerCase(Locale.ROOT).startsWith("basic ")) {
+            throw invalid("a login needs a name and a password, as Authorization: Basic");
+        }
+        UserImage user =
+                Objects.requireNonNull(await(authenticator.prove(shown, way)).user());
+        return LoginResponse.newBuilder()
+                .setToken(tokens.issue(user))
+                .setLifetimeMs(Tokens.LIFETIME.toMillis())
+                .build();
+    }
+
+    private <Q, A> Message run(ServerMethodDefinition<Q, A> method, String json, HttpExchange from) {
+        Q request = parse(method.getMethodDescriptor(), json);
+        Metadata headers = new Metadata();
+        String authorization = from.getRequestHeaders().getFirst("Authorization");
+        if (authorization != null) {
+            headers.put(CallInterceptor.AUTHORIZATION, authorization);
+        }
+        SingleCall<Q, A> call = new SingleCall<>(method.getMethodDescriptor(), from);
+        Context.CancellableContext context =
+                Context.ROOT.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS, deadlines);
+        Context before = context.attach();
+        try {
+            ServerCall.Listener<Q> handler = interceptor.interceptCall(call, headers, method.getServerCallHandler());
+            try {
+                handler.onMessage(request);
+                handler.onHalfClose();
+                return (Message) await(call.answer);
+            } finally {
+                if (call.answer.cancel(false)) {
+                    handler.onCancel();
+                } else {
+                    handler.onComplete();
+                }
+            }
+        } finally {
+            context.detachAndCancel(before, null);
+        }
+    }
+
+    private static <Q> Q parse(MethodDescriptor<Q, ?> method, String json) {
+        Message.Builder request = ((Message) method.parseRequest(InputStream.nullInputStream())).toBuilder();
+        try {
+            JsonFormat.parser().merge(json, request);
+        } catch (IOException e) {
+            throw invalid("the request is not the JSON of a "
+                    + request.getDescriptorForType().getName() + ": " + e.getMessage());
+        }
+        if (request instanceof ReadRequest.Builder read) {
+            read.setMaxBytes(Math.min(read.getMaxBytes(), READ_BYTES))
+                    .setMaxRecords(Math.min(read.getMaxRecords(), READ_RECORDS));
+        }
+        return method.parseRequest(request.build().toByteString().newInput());
+    }
+
+    private static <T> T await(CompletableFuture<T> answer) {
+        try {
+            return answer.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        } catch (ExecutionException e) {
+            throw ApiErrors.toStatus(Objects.requireNonNullElse(e.getCause(), e));
+        } catch (TimeoutException e) {
+            throw ErrorReasons.toStatus(ErrorReasons.error(
+                    ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
+                    "the node has no answer after " + PATIENCE_SECONDS + " s"));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw Status.UNAVAILABLE.withDescription("the node stops").asRuntimeException();
+        }
+    }
+
+    private static StatusRuntimeException invalid(String why) {
+        return ErrorReasons.toStatus(ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_REQUEST, why));
+    }
+
+    private static @Nullable SSLSession tls(HttpExchange from) {
+        return from instanceof HttpsExchange secure ? secure.getSSLSession() : null;
+    }
+
+    @Override
+    public void close() {
+        deadlines.shutdownNow();
+    }
+
+    /** What a transport is to a method with one request and one answer. */
+    private static final class SingleCall<Q, A> extends ServerCall<Q, A> {
+        private final MethodDescriptor<Q, A> method;
+        private final Attributes attributes;
+        private final CompletableFuture<A> answer = new CompletableFuture<>();
+        private volatile @Nullable A sent; // volatile: handlers answer on any thread
+
+        SingleCall(MethodDescriptor<Q, A> method, HttpExchange from) {
+            this.method = method;
+            this.attributes = Attributes.newBuilder()
+                    .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, from.getRemoteAddress())
+                    .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, from.getLocalAddress())
+                    .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls(from))
+                    .build();
+        }
+
+        @Override
+        public void request(int messages) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(A message) {
+            sent = message;
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            if (status.isOk()) {
+                answer.complete(sent);
+            } else {
+                answer.completeExceptionally(status.asRuntimeException(trailers));
+            }
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return answer.isCancelled();
+        }
+
+        @Override
+        public Attributes getAttributes() {
+            return attributes;
+        }
+
+        @Override
+        public MethodDescriptor<Q, A> getMethodDescriptor() {
+            return method;
+        }
+    }
+}

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.console;
+
+import java.net.InetAddress;
+import java.util.Locale;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps other machines from a console without security, and other sites from any: a page from elsewhere can make a browser
+ * send requests here, also under a name of its own that points to this address. <i>Thread-safe.</i>
+ *
+ * @param certified whether the node's certificate is for a host; null without {@code security: on}
+ */
+public record SameSite(@Nullable Predicate<String> certified) {
+    private static final Pattern LOOPBACK = Pattern.compile("localhost|127([.]\\d{1,3}){3}|::1");
+
+    /** Why a request with these headers is not answered; empty if it is. Any port will do: tunnels have their own. */
+    String refusal(InetAddress from, @Nullable String host, @Nullable String origin) {
+        if (certified == null && !from.isLoopbackAddress()) {
+            return "without security: on the console answers on the node's loopback only; come through a tunnel, or see docs/console.md";
+        }
+        String name = host == null
+                ? ""
+                : host.toLowerCase(Locale.ROOT).replaceFirst(":\\d+$", "").replaceFirst("^\\[(.*)]$", "$1");
+        if (!LOOPBACK.matcher(name).matches() && (certified == null || name.isEmpty() || !certified.test(name))) {
+            return "the Host of this request is not this node; call it "
+                    + (certified == null ? "localhost" : "by a name in its certificate");
+        }
+        if (origin != null && !origin.equalsIgnoreCase((certified == null ? "http://" : "https://") + host)) {
+            return "the Origin of this request is another site; open the console at the node itself";
+        }
+        return "";
+    }
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+// The frame: which page the address means, asking for it again and again, and the login.
+import { attempt, call, isLoggedIn, logIn, logOut } from "./api.js";
+import { clusterPage, nodePage } from "./cluster.js";
+import { time } from "./format.js";
+import { groupPage, groupsPage } from "./groups.js";
+import { address, failure, field, form, quiet } from "./parts.js";
+import { h, render } from "./preact.js";
+import { recordsPage } from "./records.js";
+import { partitionPage, topicPage, topicsPage } from "./topics.js";
+import { sample } from "./traffic.js";
+
+const REFRESH_MILLIS = 2000;
+const TABS = { cluster: "Cluster", topics: "Topics", groups: "Groups" };
+const PAGES = {
+  cluster: { tab: "cluster", load: clusterPage, title: () => "Cluster" },
+  node: { tab: "cluster", load: nodePage, title: ({ id }) => `Node ${id}` },
+  topics: { tab: "topics", load: topicsPage, title: () => "Topics" },
+  topic: { tab: "topics", load: topicPage, title: ({ topic }) => `Topic ${topic}` },
+  partition: { tab: "topics", load: partitionPage, title: ({ topic, partition }) => `Partition ${topic}:${partition}` },
+  records: { tab: "topics", load: recordsPage, title: ({ topic }) => `Records of ${topic}` },
+  groups: { tab: "groups", load: groupsPage, title: () => "Groups" },
+  group: { tab: "groups", load: groupPage, title: ({ group }) => `Group ${group}` },
+};
+
+/** One stay on a page: answers to an earlier one are dropped with it. */
+let visit;
+let me;
+let nodes;
+let isPaused = false;
+
+function open() {
+  const [, name, query] = /^#?(\w*)\??(.*)$/.exec(location.hash);
+  visit = {
+    page: Object.hasOwn(PAGES, name) ? PAGES[name] : PAGES.cluster,
+    query: Object.fromEntries(new URLSearchParams(query)),
+  };
+  draw();
+  refresh(visit);
+}
+
+async function refresh(mine) {
+  mine.isLoading = true;
+  try {
+    me = await call("WhoAmI");
+    // Asked on all pages, for the plots; but once is enough of a refusal in the audit log.
+    if (nodes?.error?.status !== 403 || !mine.content) nodes = await attempt("ListNodes");
+    sample(nodes.nodes);
+    Object.assign(mine, { content: await mine.page.load(mine.query, nodes), at: Date.now(), error: null });
+  } catch (error) {
+    mine.error = error;
+    if (error.status === 401 && mine === visit) askForLogin(isLoggedIn() ? error : null);
+  }
+  mine.isLoading = false;
+  draw();
+}
+
+function askForLogin(error) {
+  logOut();
+  me = null;
+  visit = { isLogin: true, error };
+  draw();
+  document.querySelector("input").focus();
+}
+
+function loginForm() {
+  const take = ({ name, password }) => logIn(name.trim(), password).then(arrive, askForLogin);
+  return form(
+    { class: "card login" },
+    take,
+    field("User", { name: "name", autocomplete: "username", required: true }),
+    field("Password", { name: "password", type: "password", autocomplete: "current-password", required: true }),
+    h("button", { type: "submit" }, "Log in"),
+  );
+}
+
+function header() {
+  const button = (text, onClick) => h("button", { type: "button", onClick }, text);
+  const tab = ([name, text]) =>
+    h("a", { href: address(name), "aria-current": visit.page?.tab === name ? "true" : null }, text);
+  const pause = () => {
+    isPaused = !isPaused;
+    draw();
+  };
+  const leave = () => {
+    logOut();
+    location.reload();
+  };
+  const isNobody = me?.principal === "User:ANONYMOUS";
+  return h(
+    "header",
+    null,
+    h("strong", null, h("img", { src: "console/icon.svg", alt: "", width: 24 }), "Varve"),
+    h("nav", null, Object.entries(TABS).map(tab)),
+    me &&
+      h(
+        "div",
+        { class: "row" },
+        button(isPaused ? "Resume updates" : "Pause updates", pause),
+        !isNobody && quiet(me.principal),
+        isLoggedIn() && button("Log out", leave),
+        isNobody && me.mode === "ACCESS_MODE_ENFORCE" && button("Log in", () => askForLogin(null)),
+      ),
+  );
+}
+
+function draw() {
+  const { isLogin, page, query, content, error, at } = visit;
+  const title = isLogin ? "Log in" : page.title(query);
+  document.title = `${title} · Varve`;
+  render(
+    [
+      header(),
+      h(
+        "main",
+        null,
+        h("h1", { tabindex: -1 }, title),
+        h("div", { role: "alert" }, error && failure(error)),
+        content && (error || isPaused) && h("p", { class: "warn" }, `This is how it was at ${time(at)}.`),
+        isLogin && loginForm(),
+        !isLogin && h("div", null, content ?? (!error && quiet("Loading…"))),
+      ),
+    ],
+    document.getElementById("console"),
+  );
+}
+
+/** A screen reader says where the keyboard is now. */
+function arrive() {
+  open();
+  document.querySelector("h1").focus();
+}
+
+addEventListener("hashchange", arrive);
+setInterval(() => {
+  if (!isPaused && !document.hidden && !visit.isLoading && !visit.isLogin) refresh(visit);
+}, REFRESH_MILLIS);
+open();

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+// The pages of the cluster and of a node.
+import { attempt, call } from "./api.js";
+import { bytes, count, duration, word } from "./format.js";
+import { facts, failure, link, nodeLink, nothing, partitionState, section, state, table, why } from "./parts.js";
+import { h } from "./preact.js";
+import { plots } from "./traffic.js";
+
+const nodeState = ({ status }) =>
+  word(status) === "fenced" ? state("bad", "down") : state(word(status) === "alive" ? "good" : "warn", word(status));
+
+const diskFree = ({ disk }) =>
+  disk && word(disk.status) !== "ok"
+    ? state("bad", `${word(disk.status)}, ${bytes(disk.freeBytes)}`)
+    : bytes(disk?.freeBytes);
+
+const partitionTable = (title, { error, partitions, nextPageToken }) =>
+  error
+    ? failure(error)
+    : partitions.length > 0 &&
+      section(
+        nextPageToken ? `${title}, the first ${partitions.length}` : title,
+        table(title, partitions, {
+          Partition: ({ topic, partition }) => link(`${topic}:${partition}`, "partition", { topic, partition }),
+          State: (one) => partitionState(one.status),
+          Leader: (one) => nodeLink(one.leader),
+          Replicas: (one) => one.replicas.join(", "),
+          "In sync": (one) => one.isr.join(", "),
+        }),
+      );
+
+export async function clusterPage(_query, { nodes, error }) {
+  if (error?.status === 403)
+    return nothing("You have no right to describe the cluster. Topics and Groups have what is yours.");
+  if (error) throw error;
+  const [cluster, ailing] = await Promise.all([
+    call("DescribeCluster"),
+    attempt("ListPartitions", {
+      filters: ["PARTITION_FILTER_UNDER_REPLICATED", "PARTITION_FILTER_OFFLINE"],
+      pageSize: 20,
+    }),
+  ]);
+  return [
+    facts({
+      Health: h("span", { role: "status" }, cluster.healthy ? state("good", "healthy") : state("bad", "unhealthy")),
+      "Nodes alive": `${cluster.aliveNodes.length} of ${nodes.length}`,
+      Topics: count(cluster.partitions.topics),
+      Partitions: count(cluster.partitions.total),
+      "Under-replicated": count(cluster.partitions.underReplicated),
+      Offline: count(cluster.partitions.offline),
+    }),
+    why(cluster),
+    cluster.partitions.topics === 0 && nothing("No topics yet. Make one:", "varve topic create greetings"),
+    section("Traffic", plots()),
+    section(
+      "Nodes",
+      table("Nodes", nodes, {
+        Node: (node) => nodeLink(node.id),
+        State: nodeState,
+        Role: (node) => (node.id === cluster.controllerId ? "controller" : node.voter ? "voter" : "no vote"),
+        Address: (node) => node.host && `${node.host}:${node.port}`,
+        "#Leads": (node) => count(node.leaders),
+        "#In sync": (node) => `${count(node.inSyncReplicas)} of ${count(node.replicas)}`,
+        "#Disk free": diskFree,
+        "#Up for": (node) => duration(node.traffic?.uptimeMs),
+      }),
+    ),
+    partitionTable("Partitions that lack replicas", ailing),
+  ];
+}
+
+export async function nodePage({ id }, { nodes, error }) {
+  const node = nodes?.find((one) => one.id === Number(id));
+  if (!node) throw error ?? new Error(`There is no node ${id}.`);
+  const [explained, held] = await Promise.all([
+    attempt("Explain", { nodeId: node.id }),
+    attempt("ListPartitions", { nodeId: node.id, pageSize: 100 }),
+  ]);
+  return [
+    facts({
+      State: nodeState(node),
+      Rack: node.rack || "none",
+      "Disk free": diskFree(node),
+      "Up for": duration(node.traffic?.uptimeMs),
+    }),
+    why(explained),
+    section("Traffic", plots(node.id)),
+    partitionTable("Partitions", held),
+  ];
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// The pages of all groups, and of one.
+import { attempt, call, only } from "./api.js";
+import { count, duration, sum, word } from "./format.js";
+import {
+  facts,
+  failure,
+  filterForm,
+  link,
+  matches,
+  nodeLink,
+  nothing,
+  paged,
+  section,
+  state,
+  table,
+  why,
+} from "./parts.js";
+
+const describe = async (groups) =>
+  groups.length ? (await call("DescribeGroups", { groups, includeLag: true })).groups : [];
+const lag = (group) => count(group.error ? -1 : sum(group.offsets.map((at) => at.lag)));
+const longestWait = (group) => duration(group.offsets.reduce((most, at) => Math.max(most, at.lagMs), -1));
+const groupState = (group) =>
+  group.error
+    ? state("bad", group.error.message)
+    : state(word(group.state) === "stable" ? "good" : "warn", word(group.state));
+
+export async function groupsPage(query) {
+  const { groups, errors } = await call("ListGroups");
+  if (groups.length + errors.length === 0)
+    return nothing("No groups that you may see. Begin one:", "varve consume greetings -g readers");
+  const { rows, pager } = paged(
+    groups
+      .map((one) => one.group)
+      .filter((name) => matches(name, query))
+      .sort(),
+    "groups",
+    query,
+  );
+  return [
+    filterForm("groups", query),
+    errors.map(failure),
+    rows.length === 0
+      ? nothing("No such group was found.")
+      : table("Groups", await describe(rows), {
+          Group: ({ group }) => link(group, "group", { group }),
+          "#Lag": lag,
+          State: groupState,
+          "#Longest wait": longestWait,
+          "#Members": (one) => count(one.members.length),
+        }),
+    pager,
+  ];
+}
+
+export async function groupPage(query) {
+  const [described, explained] = await Promise.all([
+    describe([query.group]),
+    attempt("Explain", { group: query.group }),
+  ]);
+  const group = only(described);
+  const { rows, pager } = paged(group.offsets, "group", query);
+  return [
+    facts({
+      State: groupState(group),
+      Lag: lag(group),
+      "Longest wait": longestWait(group),
+      Coordinator: nodeLink(group.coordinator),
+    }),
+    why(explained),
+    section(
+      "Positions",
+      table("Positions", rows, {
+        Partition: ({ topic, partition }) => link(`${topic}:${partition}`, "partition", { topic, partition }),
+        "#Lag": (at) => count(at.lag),
+        "#Waits for": (at) => duration(at.lagMs),
+        "#Committed": ({ topic, partition, committed }) =>
+          committed < 0
+            ? "none"
+            : link(count(committed), "records", { topic, partition, from: "offset", at: committed }),
+        "#End": (at) => count(at.endOffset),
+        Member: (at) => at.memberId || "nobody",
+      }),
+      pager,
+    ),
+    group.members.length > 0 &&
+      section(
+        "Members",
+        table("Members", group.members, {
+          Member: (one) => one.memberId,
+          Client: (one) => one.instanceId || one.clientId,
+          Host: (one) => one.host,
+          "#Partitions": (one) => count(one.assigned.length),
+        }),
+      ),
+  ];
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+// What pages are made of. Strings become text nodes, never markup.
+import { count, duration } from "./format.js";
+import { h } from "./preact.js";
+
+const ROWS = 50;
+const TOLD_AT_ONCE = 3;
+const MARKS = { good: "●", warn: "▲", bad: "✖" };
+
+export const address = (page, query = {}) => `#${page}?${new URLSearchParams(query)}`;
+export const link = (text, page, query) => h("a", { href: address(page, query) }, text);
+export const nodeLink = (id) => (id ? link(`node ${id}`, "node", { id }) : "none");
+export const quiet = (text) => h("span", { class: "quiet" }, text);
+
+/** Never by colour alone. */
+export const state = (tone, text) =>
+  h("span", { class: tone }, h("span", { "aria-hidden": true }, `${MARKS[tone]} `), text);
+
+export const partitionState = (status) => state({ ok: "good", "under-replicated": "warn" }[status] ?? "bad", status);
+
+export const failure = (error) =>
+  h("div", { class: "card" }, h("p", null, state("bad", error.message)), error.hint && h("p", null, error.hint));
+
+export const nothing = (text, command) =>
+  h("div", { class: "card" }, h("p", null, text), command && h("pre", null, command));
+
+export const facts = (named) =>
+  h(
+    "dl",
+    { class: "facts" },
+    Object.entries(named).map(([name, value]) =>
+      h("div", { class: "card" }, h("dt", null, name), h("dd", null, value)),
+    ),
+  );
+
+export const section = (title, ...content) => [h("h2", null, title), ...content];
+
+export const field = (label, attributes) =>
+  h("label", null, label, h("input", { autocapitalize: "off", spellcheck: false, ...attributes }));
+
+export function form(attributes, take, ...content) {
+  const onSubmit = (event) => {
+    event.preventDefault();
+    take(Object.fromEntries(new FormData(event.target)));
+  };
+  return h("form", { ...attributes, onSubmit }, ...content);
+}
+
+/** `columns` has a function of the row for each heading; one that begins with # is of numbers. The first names the row. */
+export function table(label, rows, columns) {
+  const all = Object.entries(columns);
+  const kind = (heading) => (heading.startsWith("#") ? "number" : null);
+  const head = all.map(([heading]) => h("th", { scope: "col", class: kind(heading) }, heading.replace("#", "")));
+  const cells = (row) =>
+    all.map(([heading, cell], i) =>
+      i === 0 ? h("th", { scope: "row" }, cell(row)) : h("td", { class: kind(heading) }, cell(row)),
+    );
+  return h(
+    "section",
+    { class: "card scrolls", "aria-label": label, tabindex: 0 },
+    h(
+      "table",
+      null,
+      h("thead", null, h("tr", null, head)),
+      h(
+        "tbody",
+        null,
+        rows.map((row) => h("tr", null, cells(row))),
+      ),
+    ),
+  );
+}
+
+/** The rows that the address asks for, and links to the others. */
+export function paged(all, page, query) {
+  const skip = query.skip > 0 && query.skip < all.length ? Math.floor(query.skip) : 0;
+  const rows = all.slice(skip, skip + ROWS);
+  const pager =
+    all.length > ROWS &&
+    h(
+      "p",
+      { class: "row" },
+      `${count(skip + 1)} to ${count(skip + rows.length)} of ${count(all.length)}`,
+      skip > 0 && link("Previous", page, { ...query, skip: Math.max(0, skip - ROWS) }),
+      skip + ROWS < all.length && link("Next", page, { ...query, skip: skip + ROWS }),
+    );
+  return { rows, pager };
+}
+
+export const matches = (name, { filter = "" }) => name.toLowerCase().includes(filter.trim().toLowerCase());
+
+export const filterForm = (page, query) =>
+  form(
+    { class: "row", role: "search" },
+    (typed) => location.assign(address(page, typed)),
+    field("Name contains", { name: "filter", type: "search", defaultValue: query.filter }),
+    h("button", { type: "submit" }, "Filter"),
+  );
+
+const withCommands = (text) => text.split("`").map((part, i) => (i % 2 ? h("code", null, part) : part));
+
+/** What `varve why` says. That takes a right to the cluster, without which the rest of a page still stands. */
+export function why({ error, summary, problems, notices }) {
+  if (error) return error.status !== 403 && failure(error);
+  const told = (tone) => (one) =>
+    h(
+      "div",
+      { class: "card" },
+      h("p", null, state(tone, one.reason), one.sinceMs > 0 && quiet(` for ${duration(one.sinceMs)}`)),
+      h("p", null, one.message),
+      one.nextStep && h("p", null, h("strong", null, "Next: "), withCommands(one.nextStep)),
+    );
+  const all = [...problems.map(told("bad")), ...notices.map(told("warn"))];
+  const more = all.splice(TOLD_AT_ONCE);
+  return [
+    summary && h("p", null, summary),
+    all,
+    more.length > 0 && h("details", null, h("summary", null, `${more.length} more`), more),
+  ];
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.it.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.varve.it.process.Commands;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import org.openqa.selenium.Keys;
+import org.openqa.selenium.OutputType;
+import org.openqa.selenium.chrome.ChromeDriver;
+import org.openqa.selenium.chrome.ChromeDriverService;
+import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.interactions.Actions;
+
+/** Headless Chromium, which can reach nothing but loopback. Confined to one thread. */
+public final class Browser implements AutoCloseable {
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+
+    private final ChromeDriver driver;
+
+    public Browser() {
+        ChromeOptions options = new ChromeOptions()
+                .setBinary(Commands.assumed("chromium"))
+                .addArguments(
+                        "--headless",
+                        "--disable-gpu",
+                        "--disable-dev-shm-usage",
+                        "--disable-background-networking",
+                        "--disable-component-update",
+                        "--no-proxy-server",
+                        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
+        if ("root".equals(System.getProperty("user.name"))) {
+            options.addArguments("--no-sandbox"); // else it does not start
+        }
+        options.setAcceptInsecureCerts(true); // of a test's own authority
+        options.setScriptTimeout(PATIENCE);
+        driver = new ChromeDriver(
+                new ChromeDriverService.Builder()
+                        .usingDriverExecutable(new File(Commands.assumed("chromedriver")))
+                        .build(),
+                options);
+    }
+
+    public Browser open(String address) {
+        driver.get(address);
+        return this;
+    }
+
+    /** Waits until the page shows all of these, and returns its text with single spaces. */
+    public String sees(String... texts) {
+        AtomicReference<String> page = new AtomicReference<>("");
+        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(200)).untilAsserted(() -> {
+            page.set(script("return document.body.innerText").replaceAll("\\s+", " "));
+            assertThat(page.get()).contains(texts);
+        });
+        return String.valueOf(page.get());
+    }
+
+    /** Waits until an expression of JavaScript is true. */
+    void until(String condition) {
+        await(condition)
+                .atMost(PATIENCE)
+                .pollInterval(Duration.ofMillis(500))
+                .until(() -> script("return " + condition).equals("true"));
+    }
+
+    public String script(String code, Object... arguments) {
+        return String.valueOf(driver.executeScript(code, arguments));
+    }
+
+    /** Into whatever has the focus; a line feed is Enter. */
+    public Browser type(String text) {
+        new Actions(driver)
+                .sendKeys(text.replace("\t", Keys.TAB).replace("\n", Keys.ENTER))
+                .perform();
+        return this;
+    }
+
+    /** Goes by the Tab key to the link or button with this text, or the field of this name. There is no mouse here. */
+    public Browser tabTo(String name) {
+        sees("Varve");
+        await("the focus on " + name)
+                .atMost(PATIENCE)
+                .pollInterval(Duration.ofMillis(1))
+                .until(() -> focused().equals(name) || type("\t").focused().equals(name));
+        return this;
+    }
+
+    public Browser press(String name) {
+        return tabTo(name).type("\n");
+    }
+
+    String focused() {
+        return script("const it = document.activeElement; return it.name || it.textContent");
+    }
+
+    /** Dark on a phone and light on a desk the page fits, and axe finds no fault. Pictures go to {@code target/screenshots}. */
+    public void looksRight(String name) throws IOException {
+        if (script("return typeof axe").equals("undefined")) {
+            try (InputStream axe = Objects.requireNonNull(Browser.class.getResourceAsStream("/axe.min.js"))) {
+                script(new String(axe.readAllBytes(), UTF_8));
+            }
+        }
+        for (int width : List.of(390, 1440)) {
+            driver.executeCdpCommand(
+                    "Emulation.setEmulatedMedia",
+                    Map.of(
+                            "features",
+                            List.of(Map.of("name", "prefers-color-scheme", "value", width == 390 ? "dark" : "light"))));
+            driver.executeCdpCommand(
+                    "Emulation.setDeviceMetricsOverride",
+                    Map.of(
+                            "width",
+                            width,
+                            "height",
+                            width == 390 ? 1700 : 1000,
+                            "deviceScaleFactor",
+                            1,
+                            "mobile",
+                            width == 390));
+            Files.write(
+                    Files.createDirectories(Path.of("target", "screenshots")).resolve(name + "-" + width + ".png"),
+                    driver.getScreenshotAs(OutputType.BYTES));
+            assertThat(Integer.parseInt(script("return document.documentElement.scrollWidth")))
+                    .as("width of %s", name)
+                    .isLessThanOrEqualTo(width);
+            assertThat(
+                            script(
+                                    "return axe.run().then(all => all.violations.map(one => one.id + one.nodes[0].html).join())"))
+                    .as("faults of %s at %d", name, width)
+                    .isEmpty();
+        }
+    }
+
+    @Override
+    public void close() {
+        driver.quit();
+    }
+}

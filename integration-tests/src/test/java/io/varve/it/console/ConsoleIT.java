@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.it.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.client.NewTopic;
+import io.varve.client.ProducerRecord;
+import io.varve.client.Serde;
+import io.varve.client.TopicPartition;
+import io.varve.it.load.Shop;
+import io.varve.testkit.VarveCluster;
+import io.varve.testkit.VarveServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URLEncoder;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@VarveCluster(brokers = 3)
+@Timeout(600)
+class ConsoleIT {
+    private static final String MARKUP = "<img src=x onerror=alert(1)><b>Grüße 日本</b>";
+
+    @Test
+    void shouldFollowAClusterFromEmptyToBusyToOneWithADeadNode(VarveServer nodes) throws IOException {
+        try (Browser browser = new Browser()) {
+            browser.open(nodes.http(1).toString()).sees("● healthy", "3 of 3", "No topics yet");
+            browser.looksRight("empty");
+            try (Shop shop = new Shop(nodes.client())) {
+                browser.press("Groups").sees("billing", "stable", "audit");
+                browser.looksRight("groups");
+                browser.press("audit").sees("orders:0", "nobody");
+                browser.looksRight("group");
+                browser.press("Topics").sees("payments");
+                browser.looksRight("topics");
+                browser.press("orders").sees("orders:5 ● ok", "retention.ms 86400000");
+                browser.press("Read its records").sees("50 records", "honey", "header source web");
+                browser.looksRight("records");
+                browser.press("Cluster").sees("KiB/s", "● healthy");
+                browser.until("/p99 [\\d.]+ m?s/.test(document.querySelectorAll('figure')[1].innerText)");
+                browser.looksRight("busy");
+                browser.tabTo("node 3");
+
+                nodes.kill(3);
+
+                browser.sees("unhealthy", "node 3 ✖ down", "BROKER_DOWN", "Next:");
+                assertThat(browser.focused())
+                        .as("updates leave the keyboard where it is")
+                        .isEqualTo("node 3");
+                browser.looksRight("dead-node");
+                browser.type("\n").sees("Node 3", "BROKER_DOWN");
+                browser.press("Topics").press("orders").sees("orders:0 ▲ under-replicated");
+                browser.looksRight("topic");
+                browser.press("orders:0").sees("node 3 ✖ down", "node 1 ● in sync");
+                browser.looksRight("partition");
+            }
+            nodes.kill(1);
+            browser.sees("This node does not answer", "This is how it was at");
+        }
+    }
+
+    @Test
+    void shouldFindRecordsWhoeverLeadsAndShowThemAsText(VarveServer nodes) {
+        nodes.client()
+                .admin()
+                .createTopic(NewTopic.of("t", 3).config("retention.ms", -1))
+                .join();
+        long noon = Instant.parse("2026-01-31T12:00:00Z").toEpochMilli();
+        try (var producer =
+                nodes.client().producer(Serde.string(), Serde.bytes()).build()) {
+            for (int i = 0; i < 3000; i++) {
+                var unused = producer.send(ProducerRecord.of(
+                                "t",
+                                i == 7 ? MARKUP : "k" + i % 1000,
+                                i == 8 ? new byte[] {-1, 0} : (MARKUP + "#" + i).getBytes(UTF_8))
+                        .header(MARKUP, MARKUP)
+                        .partition(i % 3)
+                        .timestamp(noon + 1000L * i));
+            }
+        }
+        String records = nodes.http(1) + "#records?topic=t";
+        try (Browser browser = new Browser()) {
+            assertThat(numbers(browser.open(records).sees("50 records")))
+                    .isEqualTo(IntStream.range(0, 50).mapToObj(i -> 2999 - i).toList());
+            assertThat(numbers(browser.press("Go on").sees("#2900", "50 records")))
+                    .isEqualTo(IntStream.range(50, 100).mapToObj(i -> 2999 - i).toList());
+            assertThat(numbers(browser.tabTo("key").type("k42\n").sees("3 records; that is all")))
+                    .containsExactly(2042, 1042, 42);
+            assertThat(numbers(browser.open(records + "&partition=1&from=offset&at=998")
+                            .sees("2 records; that is all")))
+                    .containsExactly(2995, 2998);
+            assertThat(numbers(browser.open(records + "&from=time&at=2026-01-31+12:49:56")
+                            .sees("4 records; that is all")))
+                    .containsExactly(2996, 2997, 2998, 2999);
+            browser.open(records + "&from=oldest&key=" + URLEncoder.encode(MARKUP, UTF_8))
+                    .sees("1 record; that is all", "key " + MARKUP, "value " + MARKUP, "header " + MARKUP);
+            assertThat(browser.script("return document.querySelectorAll('main img, main b').length"))
+                    .isEqualTo("0");
+            browser.open(records + "&key=k8").sees("(hex) ff 00");
+            browser.open(records + "&from=time&at=2026-02-30").sees("\"2026-02-30\" is no time");
+            browser.open(records + "&from=offset&at=1.5").sees("\"1.5\" is no offset");
+            browser.open(records + "&from=oldest&partition=0").sees("50 records");
+            nodes.client()
+                    .admin()
+                    .deleteRecords(Map.of(TopicPartition.of("t", 0), 999L))
+                    .join();
+            browser.press("Go on").sees("#2997", "that is all");
+            browser.open(records + "ypo").sees("there is no topic typo");
+            for (String time : List.of(
+                    "@2026-01-31T12:00:00Z",
+                    " 2026-01-31 12:00:00.000 UTC",
+                    "2026-01-31t13:00+01:00",
+                    "2026-01-31 07:00:00,0 -0500")) {
+                assertThat(browser.script(
+                                "return import('/console/format.js').then(it => String(it.parseTime(arguments[0])))",
+                                time))
+                        .as(time)
+                        .isEqualTo("" + noon);
+            }
+        }
+    }
+
+    private static List<Integer> numbers(String page) {
+        return Pattern.compile("#(\\d+)")
+                .matcher(page)
+                .results()
+                .map(found -> Integer.valueOf(found.group(1)))
+                .toList();
+    }
+
+    @Test
+    void shouldOnlyReadAndOnlyForItsOwnPage(VarveServer nodes) throws IOException {
+        int port = nodes.http(1).getPort();
+        String list = "POST /console/api/ListTopics";
+
+        assertThat(ask(port, list, "localhost", "{}")).contains(" 200 ", "default-src 'none'", "\"topics\":[]");
+        assertThat(ask(port, list, "other.example", "{}")).contains(" 403 ");
+        assertThat(ask(port, list, "localhost\r\nOrigin: http://other.example", "{}"))
+                .contains(" 403 ");
+        assertThat(ask(port, list, "localhost", "{\"top")).contains(" 400 ", "INVALID_REQUEST");
+        assertThat(ask(port, list, "localhost", " ".repeat(65_537))).contains(" 413 ");
+        assertThat(ask(port, "GET /console/api/ListTopics", "localhost", "")).contains(" 405 ");
+        assertThat(ask(port, "POST /console/api/DeleteTopics", "localhost", "{}"))
+                .contains(" 404 ");
+        assertThat(ask(port, "GET /console/ConsoleFiles.class", "localhost", ""))
+                .contains(" 404 ");
+    }
+
+    private static String ask(int port, String request, String host, String body) throws IOException {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            socket.getOutputStream()
+                    .write((request + " HTTP/1.0\r\nHost: " + host + "\r\nContent-Length: " + body.length() + "\r\n\r\n"
+                                    + body)
+                            .getBytes(UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
+        }
+    }
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.it.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.varve.client.ProducerRecord;
+import io.varve.client.Serde;
+import io.varve.it.console.Browser;
+import io.varve.it.process.Commands;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(400)
+class SecureConsoleIT {
+    @Test
+    void shouldShowAUserWhatTheRulesAllowForAsLongAsTheLoginHolds(@TempDir Path directory) throws Exception {
+        try (Browser browser = new Browser();
+                SecureNode node = new SecureNode(directory)) {
+            node.userWithTopic("ann");
+            node.topic("salaries");
+            node.topic("prices");
+            node.allow("ann", "DESCRIBE TOPIC prices");
+            var producer = node.admin.producer(Serde.string(), Serde.string()).build();
+            List.of("ann", "prices").forEach(topic -> producer.sendSync(ProducerRecord.of(topic, "inside " + topic)));
+            String console = "https://127.0.0.1:" + node.files.httpPort();
+
+            browser.open(console).sees("Password");
+            browser.looksRight("login");
+            browser.type("ann\twrong\n").sees("wrong name or password");
+            browser.type("\t" + SecureNode.PASSWORD + "\n").sees("User:ann", "no right to describe the cluster");
+            assertThat(browser.press("Topics").sees("prices")).doesNotContain("salaries");
+            browser.open(console + "/#records?topic=ann").sees("inside ann");
+            assertThat(browser.open(console + "/#records?topic=prices").sees("✖", "may not read"))
+                    .doesNotContain("inside");
+            assertThat(browser.script("return JSON.stringify([sessionStorage, localStorage, document.cookie])"))
+                    .doesNotContain(SecureNode.CANARY, "Basic");
+            await().untilAsserted(() -> assertThat(node.log()).containsPattern("\"refused\".*User:ann.*prices"));
+
+            node.password("ann", "another " + SecureNode.PASSWORD);
+
+            browser.sees("Password", "the token has ended");
+        }
+    }
+
+    @Test
+    void shouldBelieveCertificatesOfItsOwnAuthorityOnly(@TempDir Path directory) throws Exception {
+        try (SecureNode node = new SecureNode(directory)) {
+            assertThat(whoIs(node, node.certificates.issue(Certificates.client("ann"))))
+                    .containsPattern("User:CN.+ann")
+                    .endsWith("200");
+            assertThat(whoIs(node, new Certificates(directory.resolve("theirs")).issue(Certificates.client("ann"))))
+                    .endsWith("401");
+            assertThat(ask(node, "ListTopics")).endsWith("401");
+            assertThat(ask(node, "ListTopics", "-H", "Authorization: Bearer " + SecureNode.HTTP_TOKEN))
+                    .doesNotEndWith("200");
+            assertThat(ask(node, "ListTopics", "-H", "Authorization: " + SecureNode.basic("admin")))
+                    .endsWith("200");
+        }
+    }
+
+    private static String whoIs(SecureNode node, Certificates.Issued shown) throws IOException {
+        return ask(
+                node,
+                "WhoAmI",
+                "--cert",
+                shown.certificate().toString(),
+                "--key",
+                shown.key().toString());
+    }
+
+    private static String ask(SecureNode node, String method, String... options) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                Commands.assumed("curl"),
+                "-sS",
+                "--noproxy",
+                "*",
+                "-w%{http_code}",
+                "-d{}",
+                "--cacert",
+                node.certificates.ca().toString()));
+        command.addAll(List.of(options));
+        command.add("https://127.0.0.1:" + node.files.httpPort() + "/console/api/" + method);
+        return Commands.run(command);
+    }
+}
