@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-
 import io.varve.client.NewTopic;
 import io.varve.client.Producer;
 import io.varve.client.ProducerRecord;
@@ -21,8 +20,10 @@ public class PublishSubscribe {
     public static void main(String[] args) throws InterruptedException {
         String bootstrap = System.getenv().getOrDefault("VARVE_BOOTSTRAP", "localhost:7171");
         try (VarveClient client = VarveClient.builder().bootstrap(bootstrap).build();
-                Producer<String, String> producer = client.producer(Serde.string(), Serde.string()).build()) {
-            if (client.admin().listTopics().join().stream().noneMatch(topic -> topic.name().equals(TOPIC))) {
+                Producer<String, String> producer =
+                        client.producer(Serde.string(), Serde.string()).build()) {
+            if (client.admin().listTopics().join().stream()
+                    .noneMatch(topic -> topic.name().equals(TOPIC))) {
                 client.admin().createTopic(NewTopic.of(TOPIC, 3)).join();
             }
             CountDownLatch billed = new CountDownLatch(SALES.size());

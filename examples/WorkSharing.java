@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-
 import io.varve.client.Consumer;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.NewTopic;
@@ -28,11 +27,15 @@ public class WorkSharing {
     public static void main(String[] args) throws InterruptedException {
         String bootstrap = System.getenv().getOrDefault("VARVE_BOOTSTRAP", "localhost:7171");
         try (VarveClient client = VarveClient.builder().bootstrap(bootstrap).build();
-                Producer<String, String> producer = client.producer(Serde.string(), Serde.string()).build()) {
-            if (client.admin().listTopics().join().stream().noneMatch(topic -> topic.name().equals(TOPIC))) {
+                Producer<String, String> producer =
+                        client.producer(Serde.string(), Serde.string()).build()) {
+            if (client.admin().listTopics().join().stream()
+                    .noneMatch(topic -> topic.name().equals(TOPIC))) {
                 client.admin().createTopic(NewTopic.of(TOPIC, 6)).join();
             }
-            List<Thread> members = Stream.of("Ann", "Bob", "Eve").map(name -> new Thread(() -> work(client, name))).toList();
+            List<Thread> members = Stream.of("Ann", "Bob", "Eve")
+                    .map(name -> new Thread(() -> work(client, name)))
+                    .toList();
             members.forEach(Thread::start);
             for (int order = 1; order <= 20 || AT_WORK.size() < 3; order++) { // more if somebody has had none yet
                 OPEN_ORDERS.incrementAndGet();
@@ -48,7 +51,9 @@ public class WorkSharing {
 
     static void work(VarveClient client, String name) {
         try (Consumer<String, String> consumer = client.consumer(Serde.string(), Serde.string())
-                .group("packers").startFrom(Start.EARLIEST).build()) {
+                .group("packers")
+                .startFrom(Start.EARLIEST)
+                .build()) {
             consumer.subscribe(List.of(TOPIC));
             while (shopIsOpen || OPEN_ORDERS.get() > 0) {
                 for (ConsumerRecord<String, String> order : consumer.poll(Duration.ofMillis(100))) {

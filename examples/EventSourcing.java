@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+import io.varve.client.Consumer;
+import io.varve.client.ConsumerRecord;
+import io.varve.client.NewTopic;
+import io.varve.client.Producer;
+import io.varve.client.ProducerRecord;
+import io.varve.client.Serde;
+import io.varve.client.Start;
+import io.varve.client.TopicPartition;
+import io.varve.client.VarveClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Event sourcing: what has happened is the truth, and balances are what a replay makes of it. So is what they were at any
+ * earlier moment. Each run finds the events of the runs before.
+ */
+public class EventSourcing {
+    /** One partition, so that all events have one order. With more, those of each account have. */
+    static final TopicPartition LEDGER = TopicPartition.of("example-ledger", 0);
+
+    public static void main(String[] args) {
+        String bootstrap = System.getenv().getOrDefault("VARVE_BOOTSTRAP", "localhost:7171");
+        try (VarveClient client = VarveClient.builder().bootstrap(bootstrap).build();
+                Producer<String, String> producer =
+                        client.producer(Serde.string(), Serde.string()).build()) {
+            // Kept for ever. That it is there already is in the result, and no exception.
+            client.admin()
+                    .createTopics(List.of(NewTopic.of(LEDGER.topic(), 1).config("retention.ms", -1)))
+                    .join();
+            append(producer, "ann", "deposited 100");
+            append(producer, "bob", "deposited 40");
+            long mistake = append(producer, "ann", "withdrew 70");
+            long last = append(producer, "ann", "deposited 63"); // she wanted 7: nothing is changed, only added
+
+            System.out.println("before the mistake: " + replay(client, mistake));
+            System.out.println("after it: " + replay(client, mistake + 1));
+            System.out.println("now: " + replay(client, last + 1));
+        }
+    }
+
+    /** Returns its offset when it is on the disks. */
+    static long append(Producer<String, String> producer, String account, String event) {
+        long offset = producer.sendSync(ProducerRecord.of(LEDGER.topic(), account, event))
+                .offset();
+        System.out.println("event " + offset + ": " + account + " " + event);
+        return offset;
+    }
+
+    /** The balances after all events before an offset. */
+    static Map<String, Long> replay(VarveClient client, long endOffset) {
+        Map<String, Long> balances = new TreeMap<>();
+        try (Consumer<String, String> consumer = client.consumer(Serde.string(), Serde.string())
+                .startFrom(Start.EARLIEST)
+                .build()) {
+            consumer.assign(List.of(LEDGER));
+            while (consumer.position(LEDGER) < endOffset) {
+                for (ConsumerRecord<String, String> event : consumer.poll(Duration.ofSeconds(1))) {
+                    if (event.offset() < endOffset) {
+                        String[] words = event.value().split(" ");
+                        long amount = Long.parseLong(words[1]);
+                        balances.merge(event.key(), words[0].equals("withdrew") ? -amount : amount, Long::sum);
+                    }
+                }
+            }
+        }
+        return balances;
+    }
+}
