@@ -5,6 +5,8 @@
 #   ./mvnw -Dquickly package && docker-compose up -d && ./varve produce ...      (docs/containers.md)
 # A fourth, which has no vote in the metadata quorum:
 #   docker-compose up -d varve-4
+# Prometheus at localhost:9090, and Grafana at localhost:3000:
+#   docker-compose --profile monitoring up -d
 # Works with docker-compose 1.28 or later and with docker compose.
 
 x-environment: &environment
@@ -102,6 +104,29 @@ services:
       - 127.0.0.1:${VARVE_HTTP_PORT_4:-7480}:7180
     volumes:
       - varve-4:/var/lib/varve
+
+  prometheus:
+    profiles: [monitoring]
+    image: ${VARVE_PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}
+    restart: unless-stopped
+    command: [--config.file=/etc/prometheus/prometheus.yaml, --storage.tsdb.path=/prometheus]
+    ports:
+      - 127.0.0.1:${VARVE_PROMETHEUS_PORT:-9090}:9090
+    volumes:
+      - ./deploy/prometheus:/etc/prometheus:ro
+
+  grafana:
+    profiles: [monitoring]
+    image: ${VARVE_GRAFANA_IMAGE:-grafana/grafana:12.1.1}
+    restart: unless-stopped
+    environment:
+      GF_AUTH_ANONYMOUS_ENABLED: "true"
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/boards/varve.json
+    ports:
+      - 127.0.0.1:${VARVE_GRAFANA_PORT:-3000}:3000
+    volumes:
+      - ./deploy/grafana/provisioning:/etc/grafana/provisioning:ro
+      - ./deploy/grafana/boards:/etc/grafana/boards:ro
 
 volumes:
   varve-1:

@@ -229,7 +229,9 @@ class ThreeNodesTest {
                     .isPositive();
         });
         assertThat(Scrapes.of(nodes)
-                        .namesIn(Path.of("..", "docs", "alarms.yaml"), Path.of("..", "docs", "operations.md")))
+                        .namesIn(
+                                Path.of("..", "deploy", "prometheus", "alarms.yaml"),
+                                Path.of("..", "docs", "operations.md")))
                 .as("metrics that the documentation names")
                 .hasSizeGreaterThan(15)
                 .allSatisfy((name, exists) -> assertThat(exists).as(name).isTrue());

@@ -10,11 +10,16 @@ import com.github.dockerjava.api.model.Volume;
 import io.varve.client.NewTopic;
 import io.varve.client.VarveClient;
 import io.varve.it.process.Ports;
+import io.varve.testcontainers.VarveContainer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,6 +27,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
 import org.testcontainers.DockerClientFactory;
 import org.testcontainers.containers.Container.ExecResult;
 import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.Network;
 import org.testcontainers.containers.startupcheck.OneShotStartupCheckStrategy;
 import org.testcontainers.containers.wait.strategy.Wait;
 
@@ -65,6 +71,39 @@ class ImageIT {
         } finally {
             docker().removeVolumeCmd(volume).exec();
         }
+    }
+
+    @Test
+    void shouldServeBothProtocolsThroughTheModuleForTestcontainers() throws Exception {
+        try (Network network = Network.newNetwork();
+                VarveContainer node = new VarveContainer(ContainerEngine.IMAGE)
+                        .withNetwork(network)
+                        .withNetworkAliases("log")) {
+            node.start();
+            try (VarveClient client =
+                            VarveClient.builder().bootstrap(node.getBootstrap()).build();
+                    var kafka = new KafkaProducer<>(
+                            Map.<String, Object>of("bootstrap.servers", node.getKafkaBootstrap()),
+                            new StringSerializer(),
+                            new StringSerializer())) {
+                client.admin().createTopic(NewTopic.of("both", 1)).join();
+                Records.produce(client, "both", 3);
+
+                assertThat(kafka.send(new ProducerRecord<>("both", "from Kafka's client"))
+                                .get()
+                                .offset())
+                        .isEqualTo(3);
+                assertThat(node.execInContainer("varve", "consume", "both", "-b", "log:9171")
+                                .getStdout())
+                        .contains("from Kafka's client");
+            }
+        }
+    }
+
+    @Test
+    void shouldHaveMonitoringAsAProfileOfCompose() throws IOException {
+        assertThat(ContainerEngine.compose().run("--profile", "monitoring", "config"))
+                .contains("deploy/prometheus", "deploy/grafana/boards");
     }
 
     @Test

@@ -40,6 +40,17 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $value }} partitions have fewer copies in sync than they should"}
+      - alert: VarveNodeSilent
+        # Whatever the job is called.
+        expr: up == 0 and on (job) max_over_time(varve_node_info[1d])
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} does not answer Prometheus"}
+      - alert: VarveGroupBehind
+        expr: max by (group) (varve_group_lag_seconds) > 600
+        for: 10m
+        labels: {severity: ticket}
+        annotations: {summary: "a record has waited {{ $value }} s for group {{ $labels.group }}"}
       - alert: VarveFollowerBehind
         expr: max by (follower) (varve_partition_follower_lag_seconds) > 60
         for: 5m

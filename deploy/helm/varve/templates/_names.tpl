@@ -1,0 +1,21 @@
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{- define "varve.labels" -}}
+app.kubernetes.io/name: varve
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* What follows a pod's name in its address. */}}
+{{- define "varve.domain" -}}
+{{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "varve.voters" -}}
+{{- range $i := until (int .Values.voters) -}}
+{{ if $i }},{{ end }}{{ add1 $i }}@{{ $.Release.Name }}-{{ add1 $i }}.{{ include "varve.domain" $ }}:7173:7172
+{{- end -}}
+{{- end }}
+
+{{/* The same at every upgrade: 16 bytes in Base64. */}}
+{{- define "varve.clusterId" -}}
+{{ .Values.clusterId | default (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 16 | b64enc | trimSuffix "==") }}
+{{- end }}

@@ -1,0 +1,157 @@
+# SPDX-License-Identifier: Apache-2.0
+{{- $secret := .Values.security.secret }}
+{{- if eq (not $secret) (not .Values.security.open) }}
+{{- fail "set either security.secret, for TLS and logins, or security.open=true (docs/kubernetes.md)" }}
+{{- end }}
+{{- if lt (int .Values.nodes) (int .Values.voters) }}
+{{- fail (printf "%d nodes cannot have %d voters: raise nodes, or lower voters" (int .Values.nodes) (int .Values.voters)) }}
+{{- end }}
+{{- if not (regexMatch "^[a-z][-a-z0-9]{0,51}$" .Release.Name) }}
+{{- fail (printf "%s cannot name a service: call the release by up to 52 of a-z, 0-9 and -, a letter first" .Release.Name) }}
+{{- end }}
+{{- $host := printf "$(POD).%s" (include "varve.domain" .) }}
+{{- $scheme := ternary "HTTP" "HTTPS" .Values.security.open }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name | quote }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "varve.labels" . | nindent 4 }}
+spec:
+  serviceName: {{ .Release.Name }}-nodes
+  replicas: {{ .Values.nodes }}
+  # A pod's number is its node's.
+  ordinals: {start: 1}
+  # Voters wait for each other.
+  podManagementPolicy: Parallel
+  updateStrategy: {type: {{ .Values.updateStrategy }}}
+  minReadySeconds: {{ .Values.minReadySeconds }}
+  selector:
+    matchLabels: {{- include "varve.labels" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "varve.labels" . | nindent 8 }}
+      annotations:
+        checksum/settings: {{ toYaml .Values.settings | sha256sum | quote }}
+        {{- range $name, $value := .Values.podAnnotations }}
+        {{ $name }}: {{ $value | quote }}
+        {{- end }}
+    spec:
+      # A node hands over what it leads, and gives up after 30 s.
+      terminationGracePeriodSeconds: 40
+      automountServiceAccountToken: false
+      # Variables of services could be taken for settings.
+      enableServiceLinks: false
+      {{- with .Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ . | quote }}
+        {{- end }}
+      {{- end }}
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      tolerations: {{ toJson .Values.tolerations }}
+      affinity:
+        podAntiAffinity:
+          {{- $apart := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "varve.labels" . | fromYaml)) }}
+          {{- if eq .Values.antiAffinity "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $apart }}]
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $apart }}}]
+          {{- end }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{- include "varve.labels" . | nindent 14 }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 7171
+        runAsGroup: 7171
+        fsGroup: 7171
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: varve
+          image: "{{ required "set image.repository to where you have pushed Varve's image" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- if $secret }}
+          # Links, not copies: a renewed secret counts without a restart.
+          command:
+            - bash
+            - -ec
+            - |
+              mkdir -p /tmp/tls
+              ln -sf /etc/varve-secret/ca.crt /tmp/tls/ca.crt
+              ln -sf "/etc/varve-secret/node-${VARVE_NODE_NODE_ID}.crt" /tmp/tls/tls.crt
+              ln -sf "/etc/varve-secret/node-${VARVE_NODE_NODE_ID}.key" /tmp/tls/tls.key
+              exec /opt/varve/container/entrypoint
+          {{- end }}
+          env:
+            - name: POD
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: VARVE_NODE_NODE_ID
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
+            - {name: VARVE_NODE_CLUSTER_ID, value: {{ include "varve.clusterId" . | quote }}}
+            - {name: VARVE_NODE_QUORUM_VOTERS, value: {{ include "varve.voters" . | quote }}}
+            - {name: VARVE_NODE_LISTENERS, value: "public=0.0.0.0:7171@{{ $host }}:7171,kafka:kafka=0.0.0.0:9092@{{ $host }}:9092"}
+            - {name: VARVE_NODE_PEER_BIND, value: "0.0.0.0:7172"}
+            - {name: VARVE_NODE_PEER_ADVERTISED, value: "{{ $host }}:7172"}
+            - {name: VARVE_NODE_RAFT_BIND, value: "0.0.0.0:7173"}
+            # The top of a volume is root's, and has lost+found.
+            - {name: VARVE_NODE_STORAGE_DIRECTORIES, value: /var/lib/varve/data}
+            - {name: VARVE_NODE_SECURITY, value: {{ ternary "open" "on" .Values.security.open | quote }}}
+            {{- if $secret }}
+            - {name: VARVE_NODE_TLS_DIRECTORY, value: /tmp/tls}
+            - {name: VARVE_NODE_ADMIN_FILE, value: /etc/varve-secret/admin}
+            - {name: VARVE_NODE_HTTP_TOKEN_FILE, value: /etc/varve-secret/token}
+            # For kubectl exec ... varve.
+            - {name: VARVE_OWNER, value: /var/lib/varve/data}
+            {{- end }}
+          ports:
+            - {name: grpc, containerPort: 7171}
+            - {name: peer, containerPort: 7172}
+            - {name: raft, containerPort: 7173}
+            - {name: http, containerPort: 7180}
+            - {name: kafka, containerPort: 9092}
+          # A node is alive while it recovers its logs or waits for others, however long that takes.
+          startupProbe:
+            httpGet: {path: /health/live, port: http, scheme: {{ $scheme }}}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 90
+          livenessProbe:
+            httpGet: {path: /health/live, port: http, scheme: {{ $scheme }}}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /health/ready, port: http, scheme: {{ $scheme }}}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources: {{ toJson .Values.resources }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/varve}
+            - {name: settings, mountPath: /etc/varve, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+            {{- if $secret }}
+            - {name: secret, mountPath: /etc/varve-secret, readOnly: true}
+            {{- end }}
+      volumes:
+        - {name: settings, configMap: {name: {{ .Release.Name | quote }}}}
+        - {name: tmp, emptyDir: {}}
+        {{- if $secret }}
+        - {name: secret, secret: {secretName: {{ $secret | quote }}, defaultMode: 288}} # r--r-----
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ . | quote }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .Values.storage.size | quote }}}
