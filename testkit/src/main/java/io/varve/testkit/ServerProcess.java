@@ -35,6 +35,7 @@ final class ServerProcess {
             "-Xmx256m",
             "-XX:MaxDirectMemorySize=256m",
             "-XX:+ExitOnOutOfMemoryError",
+            "-Djavax.net.ssl.trustStore=NONE", // else Ratis reads all authorities of the system, for no TLS
             "-Xlog:cds*=off",
             "--add-opens=java.base/java.nio=ALL-UNNAMED",
             "-Dio.netty.leakDetection.level=disabled",
