@@ -30,14 +30,14 @@ public final class LogStarts {
     private LogStarts() {}
 
     /** Before the start moves to {@code offset}. */
-    public static void keepProducers(PartitionLog log, String partition, long offset, long nowMillis)
+    public static void keepProducers(PartitionLog log, String partition, long offset, long nowMillis, boolean checked)
             throws StorageException {
         if (offset <= log.logStartOffset()) {
             return;
         }
         Optional<ProducerSnapshot> kept = log.producerSnapshot(offset);
         if (kept.isEmpty() || kept.get().endOffset() < offset) {
-            ProducerStates states = ProducerReplay.upTo(log, partition, offset, nowMillis);
+            ProducerStates states = ProducerReplay.upTo(log, partition, offset, nowMillis, checked);
             if (states.size() > 0) {
                 log.writeProducerSnapshot(offset, states.encode());
             }
@@ -45,7 +45,13 @@ public final class LogStarts {
     }
 
     /** At {@code offset}, or at the log's start if that has moved above it. */
-    public static Point at(PartitionLog log, String partition, long offset, ByteBufAllocator allocator, long nowMillis)
+    public static Point at(
+            PartitionLog log,
+            String partition,
+            long offset,
+            ByteBufAllocator allocator,
+            long nowMillis,
+            boolean checked)
             throws StorageException {
         long wanted = Math.max(offset, log.logStartOffset());
         long base = wanted;
@@ -58,6 +64,7 @@ public final class LogStarts {
             first.release();
         }
         return new Point(
-                base, ProducerReplay.upTo(log, partition, wanted, nowMillis).encode(SHIPPED_BYTES_MAX));
+                base,
+                ProducerReplay.upTo(log, partition, wanted, nowMillis, checked).encode(SHIPPED_BYTES_MAX));
     }
 }

@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ final class LoopLog implements ReplicaLog {
     private final PartitionLoop loop;
     private final PartitionRuntime runtime;
     private final ProducerKeeper snapshots;
+    private final BooleanSupplier hasOtherCopy;
     private final Runnable afterCompletion;
 
     /** @param afterCompletion runs after each completion, in the same event */
@@ -36,7 +38,9 @@ final class LoopLog implements ReplicaLog {
             PartitionLoop loop,
             PartitionRuntime runtime,
             ProducerKeeper snapshots,
-            Runnable afterCompletion) {
+            Runnable afterCompletion,
+            BooleanSupplier hasOtherCopy) {
+        this.hasOtherCopy = hasOtherCopy;
         this.log = log;
         this.tail = tail;
         this.partition = partition;
@@ -151,13 +155,15 @@ final class LoopLog implements ReplicaLog {
     @Override
     public void moveStart(long offset, long highWatermark, boolean durably, Done done) {
         long nowMillis = loop.nowMillis();
+        boolean checked = hasOtherCopy.getAsBoolean();
         if (durably) {
             runtime.probe().startDecided(log.id(), Math.min(offset, highWatermark));
         }
         complete(
                 snapshots.moving(
                         () -> {
-                            LogStarts.keepProducers(log, partition, Math.min(offset, highWatermark), nowMillis);
+                            LogStarts.keepProducers(
+                                    log, partition, Math.min(offset, highWatermark), nowMillis, checked);
                             return offset;
                         },
                         to -> durably ? log.advanceLogStart(to, highWatermark) : log.expireBelow(to, highWatermark)),
@@ -166,12 +172,13 @@ final class LoopLog implements ReplicaLog {
 
     @Override
     public void retain(long nowMillis, long highWatermark, Done done) {
+        boolean checked = hasOtherCopy.getAsBoolean();
         complete(
                 snapshots.moving(
                         () -> {
                             long to = log.retentionStart(nowMillis, highWatermark);
                             runtime.probe().startDecided(log.id(), to);
-                            LogStarts.keepProducers(log, partition, to, nowMillis);
+                            LogStarts.keepProducers(log, partition, to, nowMillis, checked);
                             return to;
                         },
                         to -> to > log.logStartOffset()
@@ -196,7 +203,8 @@ final class LoopLog implements ReplicaLog {
     @Override
     public void startingPoint(long offset, StartCompletion completion) {
         long nowMillis = loop.nowMillis();
-        var unused = CompletableFuture.supplyAsync(() -> startAt(offset, nowMillis), runtime.coldReads())
+        boolean checked = hasOtherCopy.getAsBoolean();
+        var unused = CompletableFuture.supplyAsync(() -> startAt(offset, nowMillis, checked), runtime.coldReads())
                 .whenComplete((point, failure) -> post(() -> {
                     if (failure == null) {
                         completion.found(point.offset(), point.producers());
@@ -208,9 +216,9 @@ final class LoopLog implements ReplicaLog {
                 }));
     }
 
-    private LogStarts.Point startAt(long offset, long nowMillis) {
+    private LogStarts.Point startAt(long offset, long nowMillis, boolean checked) {
         try {
-            return LogStarts.at(log, partition, offset, runtime.allocator(), nowMillis);
+            return LogStarts.at(log, partition, offset, runtime.allocator(), nowMillis, checked);
         } catch (StorageException e) {
             throw new CompletionException(e);
         }
@@ -234,7 +242,8 @@ final class LoopLog implements ReplicaLog {
     @Override
     public void replayProducers(ProducersDone done) {
         long nowMillis = loop.nowMillis();
-        var unused = CompletableFuture.supplyAsync(() -> replay(nowMillis), runtime.coldReads())
+        boolean checked = hasOtherCopy.getAsBoolean();
+        var unused = CompletableFuture.supplyAsync(() -> replay(nowMillis, checked), runtime.coldReads())
                 .whenComplete((states, failure) -> post(() -> {
                     if (failure == null) {
                         done.replayed(states);
@@ -245,9 +254,9 @@ final class LoopLog implements ReplicaLog {
                 }));
     }
 
-    private ProducerStates replay(long nowMillis) {
+    private ProducerStates replay(long nowMillis, boolean checked) {
         try {
-            return ProducerReplay.of(log, partition, nowMillis);
+            return ProducerReplay.of(log, partition, nowMillis, checked);
         } catch (StorageException e) {
             throw new CompletionException(e);
         }

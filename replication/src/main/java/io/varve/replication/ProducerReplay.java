@@ -15,13 +15,18 @@ public final class ProducerReplay {
 
     private ProducerReplay() {}
 
-    /** As of the log's written end. */
-    public static ProducerStates of(PartitionLog log, String partition, long nowMillis) throws StorageException {
-        return upTo(log, partition, Long.MAX_VALUE, nowMillis);
+    /**
+     * As of the log's written end.
+     *
+     * @param checked whether a wrong checksum is to fail it; not for the only copy, which goes on with what it has (P34)
+     */
+    public static ProducerStates of(PartitionLog log, String partition, long nowMillis, boolean checked)
+            throws StorageException {
+        return upTo(log, partition, Long.MAX_VALUE, nowMillis, checked);
     }
 
     /** As of {@code endOffset}: a batch that reaches beyond it does not count. */
-    static ProducerStates upTo(PartitionLog log, String partition, long endOffset, long nowMillis)
+    static ProducerStates upTo(PartitionLog log, String partition, long endOffset, long nowMillis, boolean checked)
             throws StorageException {
         long from = log.logStartOffset();
         ProducerStates states = new ProducerStates();
@@ -40,7 +45,14 @@ public final class ProducerReplay {
         }
         if (from < Math.min(endOffset, log.writtenEndOffset())) {
             ProducerStates replayed = states;
-            log.replayBatches(from, endOffset, (headers, at) -> replayed.replay(headers, at, nowMillis));
+            DoubtfulHeaders doubtful = new DoubtfulHeaders(from);
+            log.replayBatches(from, endOffset, (headers, at) -> {
+                doubtful.see(headers, at);
+                replayed.replay(headers, at, nowMillis);
+            });
+            if (checked) {
+                doubtful.check(log, Math.min(endOffset, log.writtenEndOffset()));
+            }
         }
         return states;
     }

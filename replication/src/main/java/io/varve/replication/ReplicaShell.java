@@ -62,7 +62,8 @@ final class ReplicaShell extends LoopMember {
         this.failures = new ReplicaFailures(partition, log, runtime.events());
         this.tail = loop.tailCache().newTail();
         this.snapshots = new ProducerKeeper(partition.name(), log, runtime.coldReads());
-        LoopLog replicaLog = new LoopLog(partition.name(), log, tail, loop, runtime, snapshots, this::touched);
+        LoopLog replicaLog =
+                new LoopLog(partition.name(), log, tail, loop, runtime, snapshots, this::touched, this::hasOtherCopy);
         this.replica = new Replica(
                 partition.name(),
                 log.id(),
@@ -242,6 +243,10 @@ final class ReplicaShell extends LoopMember {
                 leader == null ? List.of() : leader.maximalIsr(),
                 leader == null ? List.of() : leader.followers(),
                 loop.nowNanos());
+    }
+
+    private boolean hasOtherCopy() {
+        return replica.givesWayWhenDamaged();
     }
 
     // ---- loop member

@@ -156,7 +156,7 @@ final class StageLog implements ReplicaLog {
     public void startingPoint(long offset, StartCompletion completion) {
         later.accept(() -> {
             try {
-                LogStarts.Point point = LogStarts.at(log, "stage", offset, HEAP, 0);
+                LogStarts.Point point = LogStarts.at(log, "stage", offset, HEAP, 0, true);
                 completion.found(point.offset(), point.producers());
             } catch (StorageException e) {
                 throw new IllegalStateException(e);
@@ -176,7 +176,7 @@ final class StageLog implements ReplicaLog {
         later.accept(() -> {
             ProducerStates states;
             try {
-                states = ProducerReplay.of(log, "stage", 0);
+                states = ProducerReplay.of(log, "stage", 0, true);
             } catch (StorageException e) {
                 throw new IllegalStateException(e);
             }
