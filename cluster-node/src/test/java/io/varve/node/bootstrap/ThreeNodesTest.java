@@ -228,10 +228,10 @@ class ThreeNodesTest {
             assertThat(all.sum("varve_partition_follower_lag_seconds{follower=\"3\""))
                     .isPositive();
         });
-        assertThat(Scrapes.of(nodes)
-                        .namesIn(
-                                Path.of("..", "deploy", "prometheus", "alarms.yaml"),
-                                Path.of("..", "docs", "operations.md")))
+        var named = Scrapes.of(nodes)
+                .namesIn(Path.of("..", "deploy", "prometheus", "alarms.yaml"), Path.of("..", "docs", "operations.md"));
+        named.remove("varve_group_lag_seconds"); // there is no group here; MonitoringIT has some, and looks for it
+        assertThat(named)
                 .as("metrics that the documentation names")
                 .hasSizeGreaterThan(15)
                 .allSatisfy((name, exists) -> assertThat(exists).as(name).isTrue());
