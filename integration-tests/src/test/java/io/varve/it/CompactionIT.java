@@ -100,11 +100,11 @@ class CompactionIT {
         return last;
     }
 
-    private byte[] bytes(String text) {
+    private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private String text(byte @Nullable [] bytes) {
+    private static String text(byte @Nullable [] bytes) {
         return new String(Objects.requireNonNull(bytes), StandardCharsets.UTF_8);
     }
 

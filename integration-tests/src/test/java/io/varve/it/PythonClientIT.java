@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.varve.client.Consumer;
 import io.varve.client.ConsumerRecord;
-import io.varve.client.NewTopic;
 import io.varve.client.ProducerRecord;
 import io.varve.client.Serde;
 import io.varve.client.TopicPartition;
@@ -18,26 +17,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A client of another language, with stubs generated from our .proto files. {@code dev/python-client install} provides what it needs. */
-@VarveCluster
+@VarveCluster(topics = "polyglot")
 class PythonClientIT {
     private static final Path SOURCES = Path.of(System.getProperty("varve.sources", ".."));
 
-    private VarveServer node;
-
-    @BeforeEach
-    void take(VarveServer lent) {
-        node = lent;
-    }
-
     @Test
-    void shouldAppendAndReadThroughGeneratedStubs() throws IOException {
+    void shouldAppendAndReadThroughGeneratedStubs(VarveServer node) throws IOException {
         String script = SOURCES.resolve("dev/python-client").toString();
         assumeTrue(runs(script, "check"), "skipped: dev/python-client install (as root) provides what is missing");
-        TopicPartition partition = create(NewTopic.of("polyglot", 1));
+        TopicPartition partition = TopicPartition.of("polyglot", 0);
         try (var producer =
                 node.client().producer(Serde.string(), Serde.string()).build()) {
             producer.sendSync(
@@ -53,10 +44,10 @@ class PythonClientIT {
                         "2 None text lang=None",
                         "3 None None",
                         "UNKNOWN_TOPIC_OR_PARTITION NOT_FOUND");
-        assertThat(read(partition)).containsExactly("from=java", "from=python", "null=text", "null=null");
+        assertThat(read(node, partition)).containsExactly("from=java", "from=python", "null=text", "null=null");
     }
 
-    private List<String> read(TopicPartition partition) {
+    private static List<String> read(VarveServer node, TopicPartition partition) {
         List<String> read = new ArrayList<>();
         try (Consumer<String, String> consumer =
                 node.client().consumer(Serde.string(), Serde.string()).build()) {
@@ -71,17 +62,12 @@ class PythonClientIT {
         return read;
     }
 
-    private boolean runs(String... command) {
+    private static boolean runs(String... command) {
         try {
             Commands.run(List.of(command));
             return true;
         } catch (IOException e) {
             return false;
         }
-    }
-
-    private TopicPartition create(NewTopic topic) {
-        node.client().admin().createTopic(topic).join();
-        return TopicPartition.of(topic.name(), 0);
     }
 }

@@ -47,7 +47,9 @@ public final class ProducerReplay {
             ProducerStates replayed = states;
             DoubtfulHeaders doubtful = new DoubtfulHeaders(from);
             log.replayBatches(from, endOffset, (headers, at) -> {
-                doubtful.see(headers, at);
+                if (checked) {
+                    doubtful.see(headers, at);
+                }
                 replayed.replay(headers, at, nowMillis);
             });
             if (checked) {

@@ -2,6 +2,7 @@
 package io.varve.node.access;
 
 import io.varve.kafka.port.Origin;
+import io.varve.loop.BoundedPool;
 import io.varve.metadata.access.Asker;
 import io.varve.metadata.access.Hidden;
 import io.varve.metadata.access.ScramMechanism;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -58,13 +58,7 @@ public final class Passwords implements AutoCloseable {
         this.image = image;
         this.audit = audit;
         this.nanos = nanos;
-        this.threads = new ThreadPoolExecutor(
-                THREADS, THREADS, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(WAITING_MOST), task -> {
-                    Thread thread = new Thread(task, "passwords");
-                    thread.setDaemon(true);
-                    return thread;
-                });
-        threads.allowCoreThreadTimeOut(true);
+        this.threads = BoundedPool.of("passwords", THREADS, WAITING_MOST);
     }
 
     private static <K, V> Map<K, V> oldestFirst() {

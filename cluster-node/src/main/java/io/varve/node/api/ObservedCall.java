@@ -53,14 +53,12 @@ final class ObservedCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, R
         if (message instanceof ProduceBatch produce) {
             return produce.batch().readableBytes();
         }
+        if (message instanceof SubscribeBatches subscribe) {
+            return subscribe.batches().readableBytes();
+        }
         if (message instanceof AppendRequest append) {
             return append.getSerializedSize();
         }
-        if (message instanceof ReadResponse read) {
-            return read.getRecordsCount() == 0 ? 0 : read.getSerializedSize();
-        }
-        return message instanceof SubscribeBatches subscribe
-                ? subscribe.batches().readableBytes()
-                : 0;
+        return message instanceof ReadResponse read && read.getRecordsCount() > 0 ? read.getSerializedSize() : 0;
     }
 }

@@ -9,6 +9,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.varve.loop.BoundedPool;
 import io.varve.node.api.ApiErrors;
 import io.varve.node.http.HttpEndpoint;
 import io.varve.proto.ErrorReasons;
@@ -16,10 +17,8 @@ import io.varve.proto.v1.Error;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 /** Answers the console's requests, on threads of its own: health never waits for a browser. <i>Thread-safe.</i> */
 public final class ConsoleHandler implements HttpHandler, AutoCloseable {
@@ -42,13 +41,7 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
     public ConsoleHandler(SameSite site, ConsoleCalls calls) {
         this.site = site;
         this.calls = calls;
-        this.threads = new ThreadPoolExecutor(
-                THREADS, THREADS, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(QUEUED_REQUESTS), task -> {
-                    Thread thread = new Thread(task, "console");
-                    thread.setDaemon(true);
-                    return thread;
-                });
-        threads.allowCoreThreadTimeOut(true);
+        this.threads = BoundedPool.of("console", THREADS, QUEUED_REQUESTS);
     }
 
     @Override

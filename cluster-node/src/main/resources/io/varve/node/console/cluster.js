@@ -2,7 +2,7 @@
 // The pages of the cluster and of a node.
 import { attempt, call } from "./api.js";
 import { bytes, count, duration, word } from "./format.js";
-import { facts, failure, link, nodeLink, nothing, partitionState, section, state, table, why } from "./parts.js";
+import { facts, failure, nodeLink, nothing, PARTITION_COLUMNS, section, state, table, why } from "./parts.js";
 import { h } from "./preact.js";
 import { plots } from "./traffic.js";
 
@@ -20,13 +20,7 @@ const partitionTable = (title, { error, partitions, nextPageToken }) =>
     : partitions.length > 0 &&
       section(
         nextPageToken ? `${title}, the first ${partitions.length}` : title,
-        table(title, partitions, {
-          Partition: ({ topic, partition }) => link(`${topic}:${partition}`, "partition", { topic, partition }),
-          State: (one) => partitionState(one.status),
-          Leader: (one) => nodeLink(one.leader),
-          Replicas: (one) => one.replicas.join(", "),
-          "In sync": (one) => one.isr.join(", "),
-        }),
+        table(title, partitions, PARTITION_COLUMNS),
       );
 
 export async function clusterPage(_query, { nodes, error }) {

@@ -11,6 +11,7 @@ import {
   nodeLink,
   nothing,
   paged,
+  partitionLink,
   section,
   state,
   table,
@@ -72,7 +73,7 @@ export async function groupPage(query) {
     section(
       "Positions",
       table("Positions", rows, {
-        Partition: ({ topic, partition }) => link(`${topic}:${partition}`, "partition", { topic, partition }),
+        Partition: partitionLink,
         "#Lag": (at) => count(at.lag),
         "#Waits for": (at) => duration(at.lagMs),
         "#Committed": ({ topic, partition, committed }) =>

@@ -16,7 +16,17 @@ export const quiet = (text) => h("span", { class: "quiet" }, text);
 export const state = (tone, text) =>
   h("span", { class: tone }, h("span", { "aria-hidden": true }, `${MARKS[tone]} `), text);
 
-export const partitionState = (status) => state({ ok: "good", "under-replicated": "warn" }[status] ?? "bad", status);
+const partitionState = (status) => state({ ok: "good", "under-replicated": "warn" }[status] ?? "bad", status);
+
+export const partitionLink = ({ topic, partition }) => link(`${topic}:${partition}`, "partition", { topic, partition });
+
+export const PARTITION_COLUMNS = {
+  Partition: partitionLink,
+  State: (one) => partitionState(one.status),
+  Leader: (one) => nodeLink(one.leader),
+  Replicas: (one) => one.replicas.join(", "),
+  "In sync": (one) => one.isr.join(", "),
+};
 
 export const failure = (error) =>
   h("div", { class: "card" }, h("p", null, state("bad", error.message)), error.hint && h("p", null, error.hint));

@@ -10,8 +10,8 @@ import {
   matches,
   nodeLink,
   nothing,
+  PARTITION_COLUMNS,
   paged,
-  partitionState,
   section,
   state,
   table,
@@ -87,16 +87,16 @@ export async function topicPage(query) {
     why(explained),
     section(
       "Partitions",
-      table("Partitions", rows, {
-        Partition: ({ partition }) => link(`${topic}:${partition}`, "partition", { topic, partition }),
-        State: (one) => partitionState(one.status),
-        Leader: (one) => nodeLink(one.leader),
-        Replicas: (one) => one.replicas.join(", "),
-        "In sync": (one) => one.isr.join(", "),
-        "#Start": (one) => count(one.logStartOffset),
-        "#High watermark": (one) => count(one.highWatermark),
-        "#Size": (one) => bytes(one.sizeBytes),
-      }),
+      table(
+        "Partitions",
+        rows.map((row) => ({ topic, ...row })),
+        {
+          ...PARTITION_COLUMNS,
+          "#Start": (one) => count(one.logStartOffset),
+          "#High watermark": (one) => count(one.highWatermark),
+          "#Size": (one) => bytes(one.sizeBytes),
+        },
+      ),
       pager,
     ),
     own.length > 0 &&
