@@ -17,7 +17,7 @@ final class PartitionBuffer {
         DONE_LOOK,
         /** Not done: a new batch is needed, and its bytes have to be reserved first. The sender has to look. */
         NEEDS_ROOM,
-        /** Not done: the open batch is full, and the record may as well go to another partition. The sender has to look. */
+        /** Not done: this partition has had its turn, and the record may as well go to another partition. The sender has to look. */
         MOVE,
         /** Not done, and never will be: the record is larger than a batch may be. */
         TOO_LARGE,
@@ -38,6 +38,8 @@ final class PartitionBuffer {
     private boolean queued; // guarded by this: the sender will look
     private boolean closed; // guarded by this
     private int expectedBytes = FIRST_BYTES; // guarded by this
+    private int unanswered; // guarded by this: sealed batches without an outcome
+    private long turnBytes; // guarded by this: sealed since records were last told to move
 
     PartitionBuffer(String topic, int partition, BatchCodec codec, MemoryBudget budget, Set<RecordBatch> incomplete) {
         this.topic = topic;
@@ -53,7 +55,7 @@ final class PartitionBuffer {
      * @param waiter its future or callback
      * @param batchBytes the size of a new batch
      * @param reservedBytes 0, or what was reserved for a new batch: exactly {@code batchBytes}; taken over
-     * @param mayMove whether to prefer another partition to a new batch
+     * @param mayMove whether another partition would do as well
      */
     synchronized Append append(
             long timestampMs,
@@ -78,14 +80,17 @@ final class PartitionBuffer {
         if (current != null) {
             seal(current);
         }
-        if (mayMove) {
+        // Records that come while a batch is under way gather behind it. Spread over idle partitions, each would cost
+        // every replica a message and a flush of its own.
+        if (mayMove && (current != null || unanswered == 0 || turnBytes >= batchBytes)) {
+            turnBytes = 0;
             return Append.MOVE;
         }
         if (reservedBytes == 0 && !budget.tryReserve(batchBytes)) {
             return Append.NEEDS_ROOM;
         }
         BatchBuilder builder = new BatchBuilder(codec, batchBytes, expectedBytes);
-        RecordBatch next = new RecordBatch(topic, partition, builder, batchBytes, System.nanoTime());
+        RecordBatch next = new RecordBatch(this, builder, batchBytes, System.nanoTime());
         if (!next.tryAppend(timestampMs, key, value, headers, waiter)) {
             budget.release(batchBytes);
             return Append.TOO_LARGE;
@@ -124,6 +129,11 @@ final class PartitionBuffer {
         full.clear();
     }
 
+    /** One of its batches has its outcome. */
+    synchronized void answered() {
+        unanswered--;
+    }
+
     /** Takes no more records. */
     synchronized void close() {
         closed = true;
@@ -136,6 +146,8 @@ final class PartitionBuffer {
         // The next one will be about as large: growing a buffer costs copies.
         expectedBytes = size + size / 8;
         full.add(batch);
+        unanswered++;
+        turnBytes += size;
         open = null;
         hurried = false;
     }

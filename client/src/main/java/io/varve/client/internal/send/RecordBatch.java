@@ -50,6 +50,7 @@ final class RecordBatch {
     /** The connections, and those who wait: as long as they are not told, they are memory too. */
     private final AtomicInteger holders = new AtomicInteger(2);
 
+    private final PartitionBuffer origin;
     private final BatchBuilder builder;
 
     /** For each record a future or a callback. */
@@ -58,9 +59,10 @@ final class RecordBatch {
     private long[] timestampsMs = new long[FIRST_RECORDS];
     private @Nullable ByteBuf bytes;
 
-    RecordBatch(String topic, int partition, BatchBuilder builder, long reservedBytes, long openedNanos) {
-        this.topic = topic;
-        this.partition = partition;
+    RecordBatch(PartitionBuffer origin, BatchBuilder builder, long reservedBytes, long openedNanos) {
+        this.origin = origin;
+        this.topic = origin.topic;
+        this.partition = origin.partition;
         this.builder = builder;
         this.reservedBytes = reservedBytes;
         this.openedNanos = openedNanos;
@@ -129,6 +131,7 @@ final class RecordBatch {
     }
 
     void complete(long baseOffset, long logAppendTimeMs) {
+        origin.answered(); // first: whoever is told may send at once
         for (int i = 0; i < builder.count(); i++) {
             RecordMetadata metadata = new RecordMetadata(
                     topic,
@@ -145,6 +148,7 @@ final class RecordBatch {
      * retriable: the node names the first that it does not take, and they may be as bad.
      */
     void fail(VarveException error) {
+        origin.answered();
         String bad = error.metadata().get(RECORD);
         VarveException others = bad == null || builder.count() == 1 ? error : notBy(error);
         for (int i = 0; i < builder.count(); i++) {

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A topic's records on their way to its partitions: by the partition given, else by the key's murmur2, else all to one
- * partition until its batch is full. Before the partitions are known records are kept in the order sent.
- * <i>Thread-safe.</i>
+ * partition until it has had a batch's size of them, or has nothing open or under way. Before the partitions are known
+ * records are kept in the order sent. <i>Thread-safe.</i>
  */
 final class TopicBuffers {
     private static final int NO_LIMIT = Integer.MAX_VALUE;

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.client.internal.send;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.client.internal.Exceptions;
+import io.varve.client.internal.send.PartitionBuffer.Append;
+import io.varve.record.BatchCodec;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class PartitionBufferTest {
+    private static final int BATCH_BYTES = 1000;
+
+    private final PartitionBuffer buffer =
+            new PartitionBuffer("t", 0, BatchCodec.NONE, new MemoryBudget(1 << 20), new HashSet<>());
+
+    @Test
+    void shouldGatherRecordsWithoutKeyBehindABatchThatIsUnderWay() {
+        sendOne(new CompletableFuture<>());
+        assertThat(offer()).isEqualTo(Append.DONE_LOOK);
+        assertThat(offer()).isEqualTo(Append.DONE);
+    }
+
+    @Test
+    void shouldMoveWhoeverWaitsForEachAnswer() {
+        CompletableFuture<Object> answer = new CompletableFuture<>();
+        CompletableFuture<Append> next = answer.thenApply(stored -> offer());
+        sendOne(answer).complete(0, -1);
+        assertThat(next).isCompletedWithValue(Append.MOVE);
+    }
+
+    @Test
+    void shouldMoveAfterAFailure() {
+        sendOne(new CompletableFuture<>()).fail(Exceptions.of(TopicBuffers.closed()));
+        assertThat(offer()).isEqualTo(Append.MOVE);
+    }
+
+    @Test
+    void shouldEndEachTurnAtTheSizeOfABatchThoughSomethingIsAlwaysUnderWay() {
+        for (int turn = 0; turn < 2; turn++) {
+            int bytes = sendOne(new CompletableFuture<>()).sizeBytes();
+            while (bytes < BATCH_BYTES) {
+                assertThat(offer()).isEqualTo(Append.DONE_LOOK);
+                bytes += seal().sizeBytes();
+            }
+            assertThat(offer()).isEqualTo(Append.MOVE);
+        }
+    }
+
+    private RecordBatch sendOne(CompletableFuture<Object> answer) {
+        buffer.append(0, null, new byte[100], List.of(), answer, BATCH_BYTES, 0, false);
+        return seal();
+    }
+
+    private Append offer() {
+        return buffer.append(0, null, new byte[100], List.of(), new CompletableFuture<>(), BATCH_BYTES, 0, true);
+    }
+
+    private RecordBatch seal() {
+        List<RecordBatch> sealed = new ArrayList<>();
+        buffer.sealAll(sealed);
+        return sealed.get(0);
+    }
+}
