@@ -36,11 +36,17 @@ final class RaftNegotiator implements ProtocolNegotiator {
 
     private final RaftTls tls;
     private final ProtocolNegotiator plain = InternalProtocolNegotiators.serverPlaintext();
-    private final ProtocolNegotiator encrypted;
+    private @Nullable ProtocolNegotiator encrypted; // guarded by this; a cluster without TLS starts sooner without it
 
     RaftNegotiator(RaftTls tls) {
         this.tls = tls;
-        this.encrypted = InternalProtocolNegotiators.serverTls(context(tls));
+    }
+
+    private synchronized ProtocolNegotiator encrypted() {
+        if (encrypted == null) {
+            encrypted = InternalProtocolNegotiators.serverTls(context(tls));
+        }
+        return encrypted;
     }
 
     private static SslContext context(RaftTls tls) {
@@ -67,9 +73,11 @@ final class RaftNegotiator implements ProtocolNegotiator {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
         plain.close();
-        encrypted.close();
+        if (encrypted != null) {
+            encrypted.close();
+        }
     }
 
     private void admitAfterHandshake(Channel channel) {
@@ -117,7 +125,7 @@ final class RaftNegotiator implements ProtocolNegotiator {
                 ctx.close();
                 return;
             }
-            ctx.pipeline().addAfter(ctx.name(), null, (withTls ? encrypted : plain).newHandler(http2));
+            ctx.pipeline().addAfter(ctx.name(), null, (withTls ? encrypted() : plain).newHandler(http2));
             ctx.fireUserEventTriggered(Objects.requireNonNull(begin));
             if (withTls) {
                 admitAfterHandshake(ctx.channel());
