@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Scanner;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,8 +28,21 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /** What {@code varve bench} does, with Kafka's own client, and its figures under the same names. */
 final class KafkaLoad {
     private static final int VALUES = 64;
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
 
+    /** Without arguments: a command for each line of input, and a line of output when it is done. */
     public static void main(String[] args) throws Exception {
+        if (args.length > 0) {
+            run(args);
+            return;
+        }
+        for (Scanner lines = new Scanner(System.in); lines.hasNextLine(); ) {
+            run(lines.nextLine().split(" "));
+            System.out.println("done");
+        }
+    }
+
+    private static void run(String[] args) throws Exception {
         String servers = args[1];
         String topic = args[2];
         switch (args[0]) {
@@ -65,7 +79,8 @@ final class KafkaLoad {
     }
 
     private static Admin admin(String servers) {
-        return Admin.create(Map.of("bootstrap.servers", servers, "reconnect.backoff.max.ms", "50"));
+        return Admin.create(Map.of(
+                "bootstrap.servers", servers, "reconnect.backoff.max.ms", "50", "default.api.timeout.ms", "600000"));
     }
 
     /** Leaders and followers in turns, so that every run has the same balance. */
@@ -228,10 +243,16 @@ final class KafkaLoad {
         consumer.seekToBeginning(partitions);
         long bytes = 0;
         long read = 0;
+        long lastNanos = System.nanoTime();
         while (read < records) {
+            long before = read;
             for (ConsumerRecord<byte[], byte[]> each : consumer.poll(Duration.ofMillis(500))) {
                 bytes += each.value().length;
                 read++;
+            }
+            lastNanos = read > before ? System.nanoTime() : lastNanos;
+            if (System.nanoTime() - lastNanos > PATIENCE.toNanos()) {
+                throw new IllegalStateException(read + " of " + records + " records came, and then no more");
             }
         }
         return bytes;
