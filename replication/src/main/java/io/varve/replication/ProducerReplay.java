@@ -31,6 +31,9 @@ public final class ProducerReplay {
         long from = log.logStartOffset();
         ProducerStates states = new ProducerStates();
         Optional<ProducerSnapshot> snapshot = log.producerSnapshot(endOffset);
+        if (checked && snapshot.map(ProducerSnapshot::endOffset).orElse(0L) < from) {
+            log.checkProducersAtStart();
+        }
         if (snapshot.isPresent()) {
             try {
                 states = ProducerStates.decode(snapshot.get().state());

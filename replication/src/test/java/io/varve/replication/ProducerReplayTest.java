@@ -2,6 +2,7 @@
 package io.varve.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.varve.record.BatchHeader;
 import io.varve.replication.producer.ProducerStates;
@@ -16,50 +17,99 @@ import io.varve.storage.StorageException;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ProducerReplayTest {
     private static final int BATCHES = 6;
+    private static final Path ROOT = Path.of("/data");
+    private static final LogId ID = new LogId(new UUID(1, 1), 0);
+    private static final Path FOLDER = ROOT.resolve("logs").resolve(ID.toString());
+
+    private final SimFs files = new SimFs(1);
+    private DataDirectory directory;
+    private PartitionLog log;
+
+    @BeforeEach
+    void write() throws Exception {
+        DataDirectory.format(
+                files,
+                ROOT,
+                new DirectoryIdentity(new UUID(2, 2), 1, new UUID(3, 3), DirectoryIdentity.FORMAT_VERSION));
+        directory = DataDirectory.open(files, ROOT, DirectorySettings.of(Runnable::run));
+        log = directory.create(ID, LogSettings.DEFAULT);
+        for (int i = 0; i < BATCHES; i++) {
+            Chunk batch = TestBatches.idempotent(i % 2, 0, i / 2 * 3, 3);
+            batch.assign(3L * i, 1);
+            log.stage(batch);
+        }
+        log.flush().join();
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        directory.close();
+    }
 
     @Test
     void shouldFindEveryWrongBitOfAHeaderThatWouldChangeWhatIsKnownOfProducers() throws Exception {
-        SimFs files = new SimFs(1);
-        Path root = Path.of("/data");
-        LogId id = new LogId(new UUID(1, 1), 0);
-        DataDirectory.format(
-                files,
-                root,
-                new DirectoryIdentity(new UUID(2, 2), 1, new UUID(3, 3), DirectoryIdentity.FORMAT_VERSION));
-        try (DataDirectory directory = DataDirectory.open(files, root, DirectorySettings.of(Runnable::run))) {
-            PartitionLog log = directory.create(id, LogSettings.DEFAULT);
-            for (int i = 0; i < BATCHES; i++) {
-                Chunk batch = TestBatches.idempotent(i % 2, 0, i / 2 * 3, 3);
-                batch.assign(3L * i, 1);
-                log.stage(batch);
-            }
-            log.flush().join();
-            Path segment = root.resolve("logs").resolve(id.toString()).resolve("0".repeat(20) + ".log");
-            ProducerStates right = ProducerReplay.of(log, "t-0", 0, true);
-            assertThat(right.size()).isEqualTo(2);
+        Path segment = FOLDER.resolve("0".repeat(20) + ".log");
+        ProducerStates right = ProducerReplay.of(log, "t-0", 0, true);
+        assertThat(right.size()).isEqualTo(2);
 
-            for (long at = 0; at < log.sizeBytes(); at += log.sizeBytes() / BATCHES) {
-                for (long bit = 8 * (at + BatchHeader.ATTRIBUTES_AT); bit < 8 * (at + BatchHeader.SIZE_BYTES); bit++) {
-                    files.flipBit(segment, bit);
-                    try {
-                        assertThat(ProducerReplay.of(log, "t-0", 0, true).sameAs(right))
-                                .as("with bit %d", bit)
-                                .isTrue();
-                    } catch (StorageException e) {
-                        assertThat(e.kind()).isEqualTo(StorageException.Kind.DAMAGED);
-                    }
-                    files.flipBit(segment, bit);
+        for (long at = 0; at < log.sizeBytes(); at += log.sizeBytes() / BATCHES) {
+            for (long bit = 8 * (at + BatchHeader.ATTRIBUTES_AT); bit < 8 * (at + BatchHeader.SIZE_BYTES); bit++) {
+                files.flipBit(segment, bit);
+                try {
+                    assertThat(ProducerReplay.of(log, "t-0", 0, true).sameAs(right))
+                            .as("with bit %d", bit)
+                            .isTrue();
+                } catch (StorageException e) {
+                    assertThat(e.kind()).isEqualTo(StorageException.Kind.DAMAGED);
                 }
+                files.flipBit(segment, bit);
             }
-
-            files.flipBit(segment, 8 * log.sizeBytes() - 1);
-            assertThat(ProducerReplay.of(log, "t-0", 0, false).sameAs(right))
-                    .as("the only copy goes on")
-                    .isTrue();
         }
+
+        files.flipBit(segment, 8 * log.sizeBytes() - 1);
+        assertThat(ProducerReplay.of(log, "t-0", 0, false).sameAs(right))
+                .as("the only copy goes on")
+                .isTrue();
+    }
+
+    @Test
+    void shouldCallTheCopyDamagedWhoseSnapshotAtTheStartCannotBeRead() throws Exception {
+        moveStart(6);
+        moveStart(12);
+        files.flipBit(snapshot(12), 300);
+        log.scrub(0, 1 << 20);
+
+        assertThatExceptionOfType(StorageException.class)
+                .isThrownBy(() -> ProducerReplay.of(log, "t-0", 0, true))
+                .withMessageContaining(snapshot(12).toString())
+                .matches(e -> e.kind() == StorageException.Kind.DAMAGED);
+        assertThat(ProducerReplay.of(log, "t-0", 0, false).size())
+                .as("the only copy goes on")
+                .isEqualTo(2);
+    }
+
+    @Test
+    void shouldDoWithoutASnapshotWhoseBatchesAreStillThere() throws Exception {
+        ProducerStates right = ProducerReplay.of(log, "t-0", 0, true);
+        moveStart(6);
+        LogStarts.keepProducers(log, "t-0", 12, 0, true);
+        files.flipBit(snapshot(12), 300);
+
+        assertThat(ProducerReplay.of(log, "t-0", 0, true).sameAs(right)).isTrue();
+    }
+
+    private void moveStart(long offset) throws StorageException {
+        LogStarts.keepProducers(log, "t-0", offset, 0, true);
+        log.advanceLogStart(offset, log.writtenEndOffset()).join();
+    }
+
+    private static Path snapshot(long endOffset) {
+        return FOLDER.resolve("%020d.producers".formatted(endOffset));
     }
 }

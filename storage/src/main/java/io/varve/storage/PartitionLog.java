@@ -147,6 +147,9 @@ public interface PartitionLog {
     /** The newest intact snapshot at or below {@code endOffset} and the log's end. */
     Optional<ProducerSnapshot> producerSnapshot(long endOffset) throws StorageException;
 
+    /** Throws DAMAGED if the snapshot at the log's start cannot be read: no replay gives what it knew (P34, P41). */
+    void checkProducersAtStart() throws StorageException;
+
     /**
      * Durably keeps the producer state as of {@code endOffset}, and forgets the ones no longer needed: what stays is the newest at or below the log's start,
      * from which a replica can begin anew, the newest that no truncation can take, and everything above.

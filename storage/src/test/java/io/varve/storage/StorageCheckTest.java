@@ -76,6 +76,14 @@ class StorageCheckTest {
     }
 
     @Test
+    void shouldCallItDamageWhenTheSnapshotAtTheStartCannotBeRead() throws Exception {
+        log.advanceLogStart(24, 24).join();
+        files.flipBit(FOLDER.resolve("00000000000000000024.producers"), 300);
+        assertThat(findings(Directories.ROOT))
+                .anyMatch(f -> f.severity() == Severity.DAMAGED && f.problem().contains("are gone"));
+    }
+
+    @Test
     void shouldTellTornEndFromDamage() throws Exception {
         log.stage(at(24, 2, produced(1, "x")));
         files.cut(LAST, files.contents(LAST).length - 3);

@@ -82,10 +82,17 @@ public final class LogCheck {
     private void other(String name, boolean segment) throws IOException {
         boolean index = SegmentNames.offset(name, SegmentNames.INDEX).isPresent()
                 || SegmentNames.offset(name, SegmentNames.TIME_INDEX).isPresent(); // with their segment
-        if (SegmentNames.offset(name, SegmentNames.PRODUCERS).isPresent()) {
+        OptionalLong snapshot = SegmentNames.offset(name, SegmentNames.PRODUCERS);
+        if (snapshot.isPresent()) {
             Path path = log.resolve(name);
             check.read(size(path), 0);
-            if (!ProducerSnapshots.isIntact(files, path)) {
+            if (ProducerSnapshots.isIntact(files, path)) {
+                return;
+            }
+            long end = snapshot.getAsLong();
+            if (checkpoint != null && end > 0 && end == checkpoint.logStartOffset()) {
+                damaged(path, -1, end, "cannot be read, and " + ProducerSnapshots.IRREPLACEABLE);
+            } else {
                 rebuilt(path, "cannot be read", "an older one and a longer replay give the same");
             }
         } else if (!segment && !index && !name.equals(DamageMark.NAME)) {

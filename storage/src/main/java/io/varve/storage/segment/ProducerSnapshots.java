@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
+import io.varve.storage.Damage;
 import io.varve.storage.ProducerSnapshot;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.SmallFile;
@@ -16,13 +17,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The {@code .producers} files of one log, named by the end offset of the state inside. A damaged one is as good as none: an older one and a longer
- * replay give the same state (P41).
+ * replay give the same state (P41). But for the one at the log's start: the batches before it are gone.
  *
  * <p><i>thread-safe</i>
  */
 final class ProducerSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerSnapshots.class);
     private static final long MAGIC = 0x5652_5650_524f_4431L; // VRVPROD1
+
+    static final String IRREPLACEABLE = "the batches that it was made of are gone";
 
     private final LogState state;
     private final FileStore files;
@@ -40,8 +43,7 @@ final class ProducerSnapshots {
             if (end > highest) {
                 continue;
             }
-            Optional<ByteBuffer> content =
-                    SmallFile.read(files, state.directory.resolve(SegmentNames.of(end, SegmentNames.PRODUCERS)), MAGIC);
+            Optional<ByteBuffer> content = SmallFile.read(files, path(end), MAGIC);
             if (content.isPresent()) {
                 return Optional.of(
                         new ProducerSnapshot(end, content.get().slice().asReadOnlyBuffer()));
@@ -51,14 +53,24 @@ final class ProducerSnapshots {
         return Optional.empty();
     }
 
+    /** What is wrong with the one at the log's start, if there is one. */
+    synchronized Optional<Damage> damageAtStart() throws IOException {
+        List<Long> ends = ends();
+        long start = state.offsets.start();
+        int atStart = newest(ends, start);
+        if (start == 0 || atStart < 0 || isIntact(files, path(ends.get(atStart)))) {
+            return Optional.empty();
+        }
+        return Optional.of(new Damage(start, path(ends.get(atStart)) + " cannot be read, and " + IRREPLACEABLE));
+    }
+
     synchronized void write(long endOffset, ByteBuffer bytes) throws IOException {
         if (!files.exists(
                 state.directory)) { // a log that begins anew elsewhere than at 0 has producers before it has a record
             files.createDirectories(state.directory);
             files.forceDirectory(state.home.logsDirectory());
         }
-        SmallFile.replace(
-                files, state.directory.resolve(SegmentNames.of(endOffset, SegmentNames.PRODUCERS)), MAGIC, bytes);
+        SmallFile.replace(files, path(endOffset), MAGIC, bytes);
         deleteOld(endOffset);
     }
 
@@ -101,11 +113,13 @@ final class ProducerSnapshots {
         }
     }
 
-    /** Those that cannot be read: a later look would warn of them again. */
+    /** Those that cannot be read: a later look would warn of them again. The one at the start stays, or nobody would miss it. */
     synchronized void deleteDamaged() throws IOException {
+        Optional<Damage> atStart = damageAtStart();
+        atStart.ifPresent(damage -> LOG.warn("log {}: {}", state.id, damage.detail()));
+        long keptUpTo = atStart.map(Damage::offset).orElse(-1L);
         for (long end : ends()) {
-            Path path = state.directory.resolve(SegmentNames.of(end, SegmentNames.PRODUCERS));
-            if (!isIntact(files, path)) {
+            if (end > keptUpTo && !isIntact(files, path(end))) {
                 LOG.warn(
                         "log {}: the producer snapshot at {} is damaged, it is deleted: an older one and a longer replay give the same",
                         state.id,
@@ -125,7 +139,11 @@ final class ProducerSnapshots {
     }
 
     private void delete(long end) throws IOException {
-        files.delete(state.directory.resolve(SegmentNames.of(end, SegmentNames.PRODUCERS)));
+        files.delete(path(end));
+    }
+
+    private Path path(long end) {
+        return state.directory.resolve(SegmentNames.of(end, SegmentNames.PRODUCERS));
     }
 
     private List<Long> ends() throws IOException {

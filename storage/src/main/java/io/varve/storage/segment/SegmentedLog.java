@@ -246,6 +246,19 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
+    public void checkProducersAtStart() throws StorageException {
+        Optional<Damage> damage;
+        try {
+            damage = producers.damageAtStart();
+        } catch (IOException e) {
+            throw StorageException.of("log " + state.id + ": reading producer snapshots", e);
+        }
+        if (damage.isPresent()) {
+            throw state.health.exception(damage.get());
+        }
+    }
+
+    @Override
     public long retentionStart(long nowMillis, long highWatermark) throws StorageException {
         return retention.start(nowMillis, highWatermark);
     }
