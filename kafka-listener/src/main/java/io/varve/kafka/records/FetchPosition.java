@@ -14,8 +14,10 @@ import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
+import java.util.function.IntConsumer;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +26,15 @@ import org.jspecify.annotations.Nullable;
  * connection's event loop*, but for what it hears as a listener.
  */
 final class FetchPosition implements ReadListener {
+    /** First what has not been asked for longest; of one request, what it names last. */
+    static final Comparator<FetchPosition> LEAST_WANTED =
+            Comparator.comparingLong(FetchPosition::askedNanos).thenComparingInt(position -> -position.placeInRequest);
+
     private static final int DELIVERIES_MAX = 256; // parts of one answer
 
     private final KafkaConnection connection;
     private final Runnable onNews;
+    private final IntConsumer onReadyBytes;
     private final Partition partition;
     private final int believedEpoch;
     private final Queue<Delivery> ready = new ArrayDeque<>();
@@ -41,14 +48,25 @@ final class FetchPosition implements ReadListener {
     private long highWatermark = -1;
     private long logStartOffset = -1;
     private long askedNanos;
+    private int placeInRequest;
 
-    /** @param onNews runs on the event loop when there is more to send, or an error */
-    FetchPosition(KafkaConnection connection, Partition partition, long offset, int believedEpoch, Runnable onNews) {
+    /**
+     * @param onNews runs on the event loop when there is more to send, or an error
+     * @param onReadyBytes hears by how much {@link #readyBytes} changes
+     */
+    FetchPosition(
+            KafkaConnection connection,
+            Partition partition,
+            long offset,
+            int believedEpoch,
+            Runnable onNews,
+            IntConsumer onReadyBytes) {
         this.connection = connection;
         this.partition = partition;
         this.nextOffset = offset;
         this.believedEpoch = believedEpoch;
         this.onNews = onNews;
+        this.onReadyBytes = onReadyBytes;
     }
 
     void start(int lastReadEpoch, int creditBytes, int windowBytes) {
@@ -64,7 +82,7 @@ final class FetchPosition implements ReadListener {
 
     /** Whether a request that asks for this can be served from here. */
     boolean isAt(long offset, int epoch, Partition of) {
-        return offset == nextOffset && epoch == believedEpoch && of == partition && error == Errors.NONE;
+        return !closed && offset == nextOffset && epoch == believedEpoch && of == partition && error == Errors.NONE;
     }
 
     // ---- from the partition's loop
@@ -94,7 +112,7 @@ final class FetchPosition implements ReadListener {
             delivery.batches().release();
         } else {
             ready.add(delivery);
-            readyBytes += delivery.sizeBytes();
+            addReadyBytes(delivery.sizeBytes());
         }
         if (!closed) {
             onNews.run();
@@ -110,8 +128,13 @@ final class FetchPosition implements ReadListener {
         }
     }
 
+    private void addReadyBytes(int bytes) {
+        readyBytes += bytes;
+        onReadyBytes.accept(bytes);
+    }
+
     boolean isHeard() {
-        return heard;
+        return heard || closed;
     }
 
     int readyBytes() {
@@ -133,7 +156,7 @@ final class FetchPosition implements ReadListener {
     }
 
     long logStartOffset() {
-        return Math.max(0, logStartOffset);
+        return logStartOffset < 0 ? partition.status().positions().logStartOffset() : logStartOffset;
     }
 
     /**
@@ -158,7 +181,7 @@ final class FetchPosition implements ReadListener {
         if (batches.isEmpty()) {
             return null;
         }
-        readyBytes -= bytes;
+        addReadyBytes(-bytes);
         if (reader != null) {
             reader.consumed(bytes);
             reader.addCredit(bytes);
@@ -166,7 +189,8 @@ final class FetchPosition implements ReadListener {
         return new StoredRecords(batches, bytes);
     }
 
-    void asked(long nowNanos) {
+    void asked(long nowNanos, int place) {
+        placeInRequest = place;
         askedNanos = nowNanos;
     }
 
@@ -174,8 +198,13 @@ final class FetchPosition implements ReadListener {
         return askedNanos;
     }
 
+    /** It has no records from now on. Idempotent. */
     void close() {
+        if (closed) {
+            return;
+        }
         closed = true;
+        addReadyBytes(-readyBytes);
         if (reader != null) {
             reader.close();
         }

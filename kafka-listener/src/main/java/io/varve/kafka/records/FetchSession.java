@@ -37,6 +37,15 @@ final class FetchSession implements KafkaConnection.State {
 
     private static final int WINDOW_MIN = 64 << 10;
 
+    /**
+     * A window takes a whole batch, and thousands of the smallest fill a node. So partitions that are behind are read in the order of the request, as far
+     * as this goes. Clients name last what they were given, so that all have their turn.
+     */
+    private static final int TURN_BYTES = 2 * WINDOW_BYTES;
+
+    /** What was read ahead beyond this is dropped: nobody knows the size of a batch before, nor where the next one is appended. */
+    private static final int READY_BYTES_MAX = 2 * TURN_BYTES;
+
     /** Clients leave out partitions of which they have enough, and come back to them. */
     private static final long FORGOTTEN_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -54,6 +63,10 @@ final class FetchSession implements KafkaConnection.State {
     private List<List<Asked>> asked = List.of(); // in the order of the request's topics
     private boolean timeUp;
     private boolean collecting;
+    private long readyBytes; // of all positions
+    private int askedSoFar; // partitions of the request
+    private long turnBytes; // that partitions of the request have, or are about to get
+    private boolean crowded; // some of them have to wait for their turn
 
     FetchSession(KafkaConnection connection, Topics topics) {
         this.connection = connection;
@@ -69,6 +82,9 @@ final class FetchSession implements KafkaConnection.State {
         request = wanted;
         timeUp = wanted.maxWaitMs() <= 0 || wanted.minBytes() <= 0;
         collecting = true;
+        turnBytes = 0;
+        askedSoFar = 0;
+        crowded = false;
         long now = System.nanoTime();
         int count = wanted.topics().stream()
                 .mapToInt(topic -> topic.partitions().size())
@@ -106,17 +122,29 @@ final class FetchSession implements KafkaConnection.State {
         }
         Place place = new Place(topic.id(), wanted.partition());
         FetchPosition position = positions.get(place);
+        boolean behind = partition.highWatermark() > wanted.fetchOffset();
         if (position == null || !position.isAt(wanted.fetchOffset(), wanted.currentLeaderEpoch(), partition)) {
             if (position != null) {
                 position.close();
             }
             position = new FetchPosition(
-                    connection, partition, wanted.fetchOffset(), wanted.currentLeaderEpoch(), this::look);
+                    connection,
+                    partition,
+                    wanted.fetchOffset(),
+                    wanted.currentLeaderEpoch(),
+                    this::news,
+                    bytes -> readyBytes += bytes);
             positions.put(place, position);
+            if (behind && turnBytes >= TURN_BYTES) {
+                crowded = true;
+                position.close();
+                return new Asked(topic, wanted, position, Errors.NONE);
+            }
             int credit = Math.max(1, Math.min(Math.min(wanted.partitionMaxBytes(), request.maxBytes()), window));
             position.start(wanted.lastFetchedEpoch(), credit, window);
         }
-        position.asked(now);
+        turnBytes += behind ? Math.max(window, position.readyBytes()) : 0;
+        position.asked(now, askedSoFar++);
         return new Asked(topic, wanted, position, Errors.NONE);
     }
 
@@ -128,6 +156,20 @@ final class FetchSession implements KafkaConnection.State {
             }
             return old;
         });
+    }
+
+    private void news() {
+        while (readyBytes > READY_BYTES_MAX) {
+            FetchPosition least = positions.values().stream()
+                    .filter(position -> position.readyBytes() > 0)
+                    .min(FetchPosition.LEAST_WANTED)
+                    .orElseThrow();
+            if (least.readyBytes() == readyBytes) {
+                break; // a batch of that size has to be served, too
+            }
+            least.close();
+        }
+        look();
     }
 
     /** Answers if there is enough to tell. */
@@ -175,6 +217,9 @@ final class FetchSession implements KafkaConnection.State {
                     data.setRecords(records);
                     left -= records.sizeInBytes();
                     empty = false;
+                    if (crowded && one.position != null) {
+                        one.position.close();
+                    }
                 }
             }
         }
