@@ -141,9 +141,9 @@ final class FetchPosition implements ReadListener {
         return readyBytes;
     }
 
-    /** What is there already is sent before it. */
+    /** What is there already is sent before it; what was dropped is read again. */
     Errors error() {
-        return ready.isEmpty() ? error : Errors.NONE;
+        return ready.isEmpty() && !closed ? error : Errors.NONE;
     }
 
     /** Up to where the log may agree with what was read, or -1. */

@@ -64,6 +64,7 @@ final class FetchSession implements KafkaConnection.State {
     private boolean timeUp;
     private boolean collecting;
     private long readyBytes; // of all positions
+    private int lastDeliveryBytes; // the best guess at the next
     private int askedSoFar; // partitions of the request
     private long turnBytes; // that partitions of the request have, or are about to get
     private boolean crowded; // some of them have to wait for their turn
@@ -133,7 +134,7 @@ final class FetchSession implements KafkaConnection.State {
                     wanted.fetchOffset(),
                     wanted.currentLeaderEpoch(),
                     this::news,
-                    bytes -> readyBytes += bytes);
+                    this::readyChanged);
             positions.put(place, position);
             if (behind && turnBytes >= TURN_BYTES) {
                 crowded = true;
@@ -143,7 +144,7 @@ final class FetchSession implements KafkaConnection.State {
             int credit = Math.max(1, Math.min(Math.min(wanted.partitionMaxBytes(), request.maxBytes()), window));
             position.start(wanted.lastFetchedEpoch(), credit, window);
         }
-        turnBytes += behind ? Math.max(window, position.readyBytes()) : 0;
+        turnBytes += behind ? Math.max(Math.max(window, lastDeliveryBytes), position.readyBytes()) : 0;
         position.asked(now, askedSoFar++);
         return new Asked(topic, wanted, position, Errors.NONE);
     }
@@ -158,6 +159,11 @@ final class FetchSession implements KafkaConnection.State {
         });
     }
 
+    private void readyChanged(int bytes) {
+        readyBytes += bytes;
+        lastDeliveryBytes = bytes > 0 ? bytes : lastDeliveryBytes;
+    }
+
     private void news() {
         while (readyBytes > READY_BYTES_MAX) {
             FetchPosition least = positions.values().stream()
@@ -168,6 +174,7 @@ final class FetchSession implements KafkaConnection.State {
                 break; // a batch of that size has to be served, too
             }
             least.close();
+            crowded = true;
         }
         look();
     }
@@ -192,7 +199,8 @@ final class FetchSession implements KafkaConnection.State {
                 }
             }
         }
-        if ((bytes > 0 && bytes >= request.minBytes()) || ((failed || timeUp) && allHeard)) {
+        boolean noMore = failed || timeUp || (crowded && bytes > 0);
+        if ((bytes > 0 && bytes >= request.minBytes()) || (noMore && allHeard)) {
             open = null;
             call.answer(answer(call));
         }
