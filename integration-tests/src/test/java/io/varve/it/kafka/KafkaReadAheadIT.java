@@ -4,9 +4,7 @@ package io.varve.it.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.it.process.ClusterProcesses;
-import io.varve.it.process.NodeProcess;
 import io.varve.it.process.Ports;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,6 +39,7 @@ class KafkaReadAheadIT {
     void shouldServeAConsumerThatIsBehindInMorePartitionsThanTheNodeCanReadAhead(@TempDir Path directory)
             throws Exception {
         try (ClusterProcesses nodes = ClusterProcesses.format(directory, 1, (id, files) -> files.withKafka(port))) {
+            nodes.configure(1, "tail.cache.bytes", 4 << 20);
             nodes.startAll();
             write();
             List<TopicPartition> partitions = IntStream.range(0, PARTITIONS)
@@ -54,17 +53,32 @@ class KafkaReadAheadIT {
                     new ByteArrayDeserializer())) {
                 consumer.assign(partitions);
                 consumer.seekToBeginning(partitions);
-                while (read.size() < 2 * PARTITIONS) {
-                    consumer.poll(Duration.ofMillis(50))
-                            .forEach(record -> read.add(record.partition() + "@" + record.offset()));
-                    assertThat(Files.readString(NodeProcess.log(nodes.files(1))))
-                            .doesNotContain("OutOfMemoryError");
-                }
+                readUpTo(PARTITIONS / 3, consumer, read);
+                assertThat(pooledBytes(nodes)).isLessThan(100 << 20);
+                readUpTo(2 * PARTITIONS, consumer, read);
             }
             assertThat(read).hasSize(2 * PARTITIONS).doesNotHaveDuplicates();
             nodes.stopAll();
             assertThat(nodes.errorLines()).isEmpty();
         }
+    }
+
+    private static void readUpTo(int count, KafkaConsumer<byte[], byte[]> consumer, List<String> read) {
+        while (read.size() < count) {
+            consumer.poll(Duration.ofMillis(50))
+                    .forEach(record -> read.add(record.partition() + "@" + record.offset()));
+        }
+    }
+
+    private static double pooledBytes(ClusterProcesses nodes) throws Exception {
+        String name = "varve_buffers_pooled_bytes ";
+        return nodes.get(1, "/metrics")
+                .body()
+                .lines()
+                .filter(line -> line.startsWith(name))
+                .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+                .findFirst()
+                .orElseThrow();
     }
 
     /** A large record and a small one to each partition. */

@@ -266,7 +266,7 @@ public final class NodeProcess implements AutoCloseable {
         return String.join("\n", lines.subList(Math.max(0, lines.size() - LOG_LINES_SHOWN), lines.size()));
     }
 
-    public static Path log(NodeFiles files) {
+    private static Path log(NodeFiles files) {
         return files.workDirectory().resolve("node.log");
     }
 

@@ -64,7 +64,7 @@ final class FetchSession implements KafkaConnection.State {
     private boolean timeUp;
     private boolean collecting;
     private long readyBytes; // of all positions
-    private int lastDeliveryBytes; // the best guess at the next
+    private int deliveryBytes = 1 << 20; // a guess at the next; it rises at once, and falls slowly
     private int askedSoFar; // partitions of the request
     private long turnBytes; // that partitions of the request have, or are about to get
     private boolean crowded; // some of them have to wait for their turn
@@ -144,7 +144,7 @@ final class FetchSession implements KafkaConnection.State {
             int credit = Math.max(1, Math.min(Math.min(wanted.partitionMaxBytes(), request.maxBytes()), window));
             position.start(wanted.lastFetchedEpoch(), credit, window);
         }
-        turnBytes += behind ? Math.max(Math.max(window, lastDeliveryBytes), position.readyBytes()) : 0;
+        turnBytes += behind ? Math.max(Math.max(window, deliveryBytes), position.readyBytes()) : 0;
         position.asked(now, askedSoFar++);
         return new Asked(topic, wanted, position, Errors.NONE);
     }
@@ -161,7 +161,9 @@ final class FetchSession implements KafkaConnection.State {
 
     private void readyChanged(int bytes) {
         readyBytes += bytes;
-        lastDeliveryBytes = bytes > 0 ? bytes : lastDeliveryBytes;
+        if (bytes > 0) {
+            deliveryBytes = Math.max(bytes, deliveryBytes - deliveryBytes / 16);
+        }
     }
 
     private void news() {
