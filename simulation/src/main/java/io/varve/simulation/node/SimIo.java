@@ -64,8 +64,9 @@ final class SimIo implements IoPool {
 
     private void start(Step step, Work work) {
         if (pace.isStalled(step)) {
+            long incarnation = process.incarnation(); // a stall outlasts a crash, and the work must not
             pace.park(() -> {
-                if (outstanding.contains(work) && process.alive()) {
+                if (outstanding.contains(work) && process.alive() && process.incarnation() == incarnation) {
                     start(step, work);
                 }
             });

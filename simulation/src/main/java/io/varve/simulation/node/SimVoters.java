@@ -33,6 +33,11 @@ final class SimVoters implements VoterPort {
     private static final long ATTEMPT_NANOS = 3_000_000_000L;
     private static final long DEAD_NANOS = 4_000_000_000L;
 
+    /** A node's channel pings after 10 s of silence and ends 5 s later, however often its calls time out and are made anew. */
+    private static final long KEEPALIVE_NANOS = 15_000_000_000L;
+
+    private static final long NOT_SILENT = Long.MIN_VALUE;
+
     private final NodeProcess process;
     private final Network network;
     private final Supplier<List<Integer>> voters;
@@ -134,6 +139,7 @@ final class SimVoters implements VoterPort {
         private final int voter;
         private final NetStream stream;
         private final Map<Long, Waiting<?>> waiting = new LinkedHashMap<>(); // oldest first
+        private long silentSinceNanos = NOT_SILENT;
 
         Conversation(int voter) {
             this.voter = voter;
@@ -143,19 +149,25 @@ final class SimVoters implements VoterPort {
         <T> long ask(Object body, CompletableFuture<VoterAnswer<T>> answer) {
             long number = ++numbers;
             waiting.put(number, new Waiting<>(process.clock().nowNanos(), answer));
+            if (silentSinceNanos == NOT_SILENT) {
+                silentSinceNanos = process.clock().nowNanos();
+            }
             stream.send(new WireTransfer.Numbered(number, body));
             return number;
         }
 
         boolean isDead() {
+            long now = process.clock().nowNanos();
+            if (silentSinceNanos != NOT_SILENT && now - silentSinceNanos > KEEPALIVE_NANOS) {
+                return true;
+            }
             return !waiting.isEmpty()
-                    && process.clock().nowNanos()
-                                    - waiting.values().iterator().next().sentNanos()
-                            > DEAD_NANOS;
+                    && now - waiting.values().iterator().next().sentNanos() > DEAD_NANOS;
         }
 
         @Override
         public void onMessage(Object payload) {
+            silentSinceNanos = NOT_SILENT;
             WireTransfer.Numbered numbered = (WireTransfer.Numbered) payload;
             Waiting<?> request = waiting.remove(numbered.number());
             if (request != null) {
