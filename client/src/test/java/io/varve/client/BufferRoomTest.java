@@ -12,6 +12,7 @@ import io.varve.client.fake.FakeNode.Fault;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +78,44 @@ class BufferRoomTest {
             }
         }
         assertThat(futures).allMatch(f -> f.join().hasOffset());
+    }
+
+    @Test
+    void shouldGatherOnMorePartitionsThanWholeBatchesFit() {
+        node.createTopic("t", 100);
+        List<CompletableFuture<RecordMetadata>> futures = new ArrayList<>();
+        try (Producer<String, String> p = producer()
+                .batchSize(64 << 10)
+                .bufferMemory(2 << 20)
+                .linger(Duration.ofMinutes(1))
+                .deliveryTimeout(Duration.ofMinutes(2))
+                .onBufferFull(BufferFull.FAIL)
+                .build()) {
+            p.sendSync(RECORD);
+            for (int i = 0; i < 5_000; i++) {
+                futures.add(p.send(ProducerRecord.of("t", "key " + i, "x".repeat(100))));
+            }
+            p.flush();
+            assertThat(futures).allMatch(f -> f.join().hasOffset());
+            assertThat(p.metrics().batchesSent()).isEqualTo(1 + 100);
+        }
+    }
+
+    @Test
+    void shouldGiveAllMemoryBackWhenBatchesHadToWaitToGrow() {
+        node.createTopic("t", 20);
+        Random random = new Random(3);
+        List<CompletableFuture<RecordMetadata>> futures = new ArrayList<>();
+        try (Producer<String, String> p =
+                producer().batchSize(32 << 10).bufferMemory(100_000).build()) {
+            for (int i = 0; i < 3_000; i++) {
+                String value = "x".repeat(random.nextInt(random.nextInt(50) == 0 ? 50_000 : 2_000));
+                futures.add(p.send(ProducerRecord.of("t", random.nextInt(4) == 0 ? null : "key " + i, value)));
+            }
+            p.flush();
+            assertThat(futures).allMatch(f -> f.join().hasOffset());
+            await().untilAsserted(() -> assertThat(p.metrics().bufferedBytes()).isZero());
+        }
     }
 
     @Test

@@ -9,19 +9,33 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Where a partition's records are collected: one short lock, taken once per record. <i>Thread-safe.</i> */
+/**
+ * Where a partition's records are collected: one short lock, taken once per record. An open batch takes memory as it
+ * grows: keys keep one open on every partition, and if each held a whole batch's size, few would fit and all would leave
+ * nearly empty. <i>Thread-safe.</i>
+ */
 final class PartitionBuffer {
     enum Append {
         DONE,
         /** Done, and the sender has to look at this partition. */
         DONE_LOOK,
-        /** Not done: a new batch is needed, and its bytes have to be reserved first. The sender has to look. */
+        /** Not done: a batch has to begin or to grow, and a batch's size has to be reserved first. The sender has to look. */
         NEEDS_ROOM,
         /** Not done: this partition has had its turn, and the record may as well go to another partition. The sender has to look. */
         MOVE,
         /** Not done, and never will be: the record is larger than a batch may be. */
         TOO_LARGE,
         CLOSED
+    }
+
+    /** Why a record comes to this partition. */
+    enum Choice {
+        /** By its key or its number, or there is no other. */
+        GIVEN,
+        /** Records without a key go here at the moment; another partition would do as well. */
+        STICKY,
+        /** They do from this one on. */
+        MOVED
     }
 
     private static final int FIRST_BYTES = 4096;
@@ -53,9 +67,8 @@ final class PartitionBuffer {
      * Adds a record to the open batch, or to a new one.
      *
      * @param waiter its future or callback
-     * @param batchBytes the size of a new batch
-     * @param reservedBytes 0, or what was reserved for a new batch: exactly {@code batchBytes}; taken over
-     * @param mayMove whether another partition would do as well
+     * @param batchBytes the limit of a new batch
+     * @param reservedBytes 0, or exactly {@code batchBytes}; taken over, and what is not needed is given back
      */
     synchronized Append append(
             long timestampMs,
@@ -65,34 +78,48 @@ final class PartitionBuffer {
             Object waiter,
             int batchBytes,
             long reservedBytes,
-            boolean mayMove) {
+            Choice choice) {
         if (closed) {
             budget.release(reservedBytes);
             return Append.CLOSED;
         }
+        int recordBytes = RecordBatch.sizeUpperBound(key, value, headers);
+        long spareBytes = reservedBytes;
         RecordBatch current = open;
-        if (current != null && current.tryAppend(timestampMs, key, value, headers, waiter)) {
-            if (reservedBytes > 0) {
-                budget.release(reservedBytes);
-            }
-            return Append.DONE;
-        }
         if (current != null) {
+            long growth = current.growthFor(recordBytes);
+            if (growth > 0) {
+                if (spareBytes == 0 && !budget.tryReserve(growth)) {
+                    return Append.NEEDS_ROOM;
+                }
+                current.reservedBytes += growth;
+                giveBack(spareBytes, growth);
+                spareBytes = 0;
+            }
+            if (current.tryAppend(timestampMs, key, value, headers, waiter)) {
+                giveBack(spareBytes, 0);
+                return Append.DONE;
+            }
             seal(current);
         }
         // Records that come while a batch is under way gather behind it. Spread over idle partitions, each would cost
         // every replica a message and a flush of its own.
-        if (mayMove && (current != null || unanswered == 0 || turnBytes >= batchBytes)) {
+        if (choice == Choice.STICKY && (current != null || unanswered == 0 || turnBytes >= batchBytes)) {
             turnBytes = 0;
+            giveBack(spareBytes, 0);
             return Append.MOVE;
         }
-        if (reservedBytes == 0 && !budget.tryReserve(batchBytes)) {
+        int firstBytes = Math.min(batchBytes, Math.max(expectedBytes, recordBytes));
+        // Records without a key fill one batch at a time, which must not be hurried off half way for want of room.
+        int takenBytes = choice == Choice.GIVEN ? firstBytes : batchBytes;
+        if (spareBytes == 0 && !budget.tryReserve(takenBytes)) {
             return Append.NEEDS_ROOM;
         }
-        BatchBuilder builder = new BatchBuilder(codec, batchBytes, expectedBytes);
-        RecordBatch next = new RecordBatch(this, builder, batchBytes, System.nanoTime());
+        giveBack(spareBytes, takenBytes);
+        BatchBuilder builder = new BatchBuilder(codec, batchBytes, firstBytes);
+        RecordBatch next = new RecordBatch(this, builder, batchBytes, takenBytes, System.nanoTime());
         if (!next.tryAppend(timestampMs, key, value, headers, waiter)) {
-            budget.release(batchBytes);
+            budget.release(takenBytes);
             return Append.TOO_LARGE;
         }
         open = next;
@@ -137,6 +164,12 @@ final class PartitionBuffer {
     /** Takes no more records. */
     synchronized void close() {
         closed = true;
+    }
+
+    private void giveBack(long spareBytes, long usedBytes) {
+        if (spareBytes > 0) {
+            budget.release(spareBytes - usedBytes);
+        }
     }
 
     private void seal(RecordBatch batch) {

@@ -52,6 +52,7 @@ final class RecordBatch {
 
     private final PartitionBuffer origin;
     private final BatchBuilder builder;
+    private final int limitBytes;
 
     /** For each record a future or a callback. */
     private Object[] waiters = new Object[FIRST_RECORDS];
@@ -59,13 +60,26 @@ final class RecordBatch {
     private long[] timestampsMs = new long[FIRST_RECORDS];
     private @Nullable ByteBuf bytes;
 
-    RecordBatch(PartitionBuffer origin, BatchBuilder builder, long reservedBytes, long openedNanos) {
+    RecordBatch(PartitionBuffer origin, BatchBuilder builder, int limitBytes, long reservedBytes, long openedNanos) {
         this.origin = origin;
         this.topic = origin.topic;
         this.partition = origin.partition;
         this.builder = builder;
+        this.limitBytes = limitBytes;
         this.reservedBytes = reservedBytes;
         this.openedNanos = openedNanos;
+    }
+
+    static int sizeUpperBound(byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers) {
+        return BatchBuilder.sizeUpperBound(key == null ? 0 : key.length, value == null ? 0 : value.length, headers);
+    }
+
+    /** What has to be reserved in addition before such a record is offered. It doubles, as the builder's array does. */
+    long growthFor(int recordBytes) {
+        long neededBytes = (long) sizeBytes() + recordBytes;
+        return neededBytes <= reservedBytes
+                ? 0
+                : Math.min(limitBytes, Math.max(neededBytes, 2 * reservedBytes)) - reservedBytes;
     }
 
     boolean tryAppend(

@@ -8,8 +8,8 @@ import io.varve.client.VarveException;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.producer.Reasons;
+import io.varve.client.internal.send.PartitionBuffer.Choice;
 import io.varve.proto.v1.TopicMetadata;
-import io.varve.record.BatchBuilder;
 import io.varve.record.Murmur2;
 import io.varve.record.RecordHeader;
 import io.varve.record.RecordLabel;
@@ -73,7 +73,7 @@ final class TopicBuffers {
             boolean hurry) {
         PartitionBuffer[] known = partitions;
         if (known == null) {
-            int bytes = sizeUpperBound(key, value, headers);
+            int bytes = RecordBatch.sizeUpperBound(key, value, headers);
             VarveException full = room.reserve(bytes, sender::hurry);
             if (full != null) {
                 return full;
@@ -127,17 +127,13 @@ final class TopicBuffers {
         if (key == null && compacted) {
             return Exceptions.of(withoutKey());
         }
-        boolean mayMove = partition == null && key == null && known.length > 1;
-        int needed = sizeUpperBound(key, value, headers);
+        Choice choice = partition == null && key == null && known.length > 1 ? Choice.STICKY : Choice.GIVEN;
+        int needed = RecordBatch.sizeUpperBound(key, value, headers);
         int batchBytes = Math.min(Math.max(batchSizeBytes, needed), maxBatchBytes);
         int reserved = 0;
-        if (forced) {
-            budget.reserve(batchBytes);
-            reserved = batchBytes;
-        }
         while (true) {
             PartitionBuffer buffer = known[number];
-            switch (buffer.append(timestampMs, key, value, headers, waiter, batchBytes, reserved, mayMove)) {
+            switch (buffer.append(timestampMs, key, value, headers, waiter, batchBytes, reserved, choice)) {
                 case DONE -> {
                     if (hurry) {
                         buffer.hurry();
@@ -155,13 +151,18 @@ final class TopicBuffers {
                 case MOVE -> {
                     sender.look(buffer);
                     number = moveSticky(number, known.length);
-                    mayMove = false;
+                    choice = Choice.MOVED;
+                    reserved = 0;
                 }
                 case NEEDS_ROOM -> {
                     sender.look(buffer);
-                    VarveException full = room.reserve(batchBytes, sender::hurry);
-                    if (full != null) {
-                        return full;
+                    if (forced) {
+                        budget.reserve(batchBytes); // on the sender's thread, which is the one that makes room
+                    } else {
+                        VarveException full = room.reserve(batchBytes, sender::hurry);
+                        if (full != null) {
+                            return full;
+                        }
                     }
                     reserved = batchBytes;
                 }
@@ -248,10 +249,6 @@ final class TopicBuffers {
     /** Done when nothing is kept that is kept now. */
     synchronized CompletableFuture<Void> routed() {
         return routed;
-    }
-
-    private static int sizeUpperBound(byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers) {
-        return BatchBuilder.sizeUpperBound(key == null ? 0 : key.length, value == null ? 0 : value.length, headers);
     }
 
     private ErrorDetails tooLarge(byte @Nullable [] key, int neededBytes, int limitBytes) {

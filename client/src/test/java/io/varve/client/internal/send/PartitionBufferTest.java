@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.send.PartitionBuffer.Append;
+import io.varve.client.internal.send.PartitionBuffer.Choice;
 import io.varve.record.BatchCodec;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -51,13 +52,37 @@ class PartitionBufferTest {
         }
     }
 
+    @Test
+    void shouldHoldMemoryForWhatAnOpenBatchHasAndStayOpenWhenThereIsNoMore() {
+        MemoryBudget budget = new MemoryBudget(100_000);
+        PartitionBuffer keyed = new PartitionBuffer("t", 0, BatchCodec.NONE, budget, new HashSet<>());
+        budget.reserve(60_000);
+        int records = 0;
+        while (offerKilobyte(keyed, 0) != Append.NEEDS_ROOM) {
+            records++;
+            assertThat(budget.usedBytes() - 60_000).isBetween(records * 1000L, records * 2100L + 4096);
+        }
+        assertThat(records).isEqualTo(32);
+
+        budget.release(60_000);
+        assertThat(budget.tryReserve(64 << 10)).isTrue();
+        assertThat(offerKilobyte(keyed, 64 << 10)).isEqualTo(Append.DONE);
+        assertThat(budget.usedBytes()).isEqualTo(64 << 10);
+    }
+
+    private static Append offerKilobyte(PartitionBuffer to, int reservedBytes) {
+        return to.append(
+                0, null, new byte[1000], List.of(), new CompletableFuture<>(), 64 << 10, reservedBytes, Choice.GIVEN);
+    }
+
     private RecordBatch sendOne(CompletableFuture<Object> answer) {
-        buffer.append(0, null, new byte[100], List.of(), answer, BATCH_BYTES, 0, false);
+        buffer.append(0, null, new byte[100], List.of(), answer, BATCH_BYTES, 0, Choice.GIVEN);
         return seal();
     }
 
     private Append offer() {
-        return buffer.append(0, null, new byte[100], List.of(), new CompletableFuture<>(), BATCH_BYTES, 0, true);
+        return buffer.append(
+                0, null, new byte[100], List.of(), new CompletableFuture<>(), BATCH_BYTES, 0, Choice.STICKY);
     }
 
     private RecordBatch seal() {
