@@ -7,15 +7,11 @@ import java.util.concurrent.CompletableFuture;
 
 /** What is done to a partition's log beside appending: retention, trimming, snapshots of its producers. *Confined to the partition loop.* */
 final class LogUpkeep {
-    /** That a start reads again at most for a partition's producers. A file and its flush for every few records would cost more. */
-    private static final long REPLAYED_BYTES = 256 << 10;
-
     private final Replica replica;
     private final PartitionLog log;
     private final PartitionLoop loop;
     private final ProducerKeeper snapshots;
     private final Runnable touch;
-    private long snapshotSizeBytes; // of the log when its producers were kept last
 
     LogUpkeep(Replica replica, PartitionLog log, PartitionLoop loop, ProducerKeeper snapshots, Runnable touch) {
         this.replica = replica;
@@ -30,10 +26,7 @@ final class LogUpkeep {
         replica.expireProducers(nowMillis, silentMillis);
         touch.run(); // a follower tries again what its disk refused
         CompletableFuture<Void> kept = new CompletableFuture<>();
-        long size = log.sizeBytes();
-        boolean worthwhile = Math.abs(size - snapshotSizeBytes) >= REPLAYED_BYTES;
-        if (worthwhile && (replica.role() == Role.LEADING || replica.role() == Role.FOLLOWING)) {
-            snapshotSizeBytes = size;
+        if (snapshots.isWorthwhile() && (replica.role() == Role.LEADING || replica.role() == Role.FOLLOWING)) {
             takeSnapshot(kept);
         } else {
             kept.complete(null);

@@ -53,6 +53,7 @@ final class LoopLog implements ReplicaLog {
     @Override
     public boolean stage(Chunk chunk) {
         long baseOffset = chunk.baseOffset();
+        int sizeBytes = chunk.sizeBytes();
         runtime.probe().staging(log.id(), chunk);
         tail.add(chunk); // before: the log may give back the last reference at any time
         boolean staged = false;
@@ -64,6 +65,7 @@ final class LoopLog implements ReplicaLog {
             }
         }
         if (staged) {
+            snapshots.staged(sizeBytes);
             runtime.probe().staged(log.id());
         }
         return staged;

@@ -18,16 +18,33 @@ final class ProducerKeeper {
 
     private static final CompletableFuture<Void> NOTHING = CompletableFuture.completedFuture(null);
 
+    /** What a replay may have to read before a snapshot is worth a file and its flushes. */
+    private static final long REPLAYED_BYTES = 256 << 10;
+
+    /** A replay goes from header to header, and reads one block of a batch however large it is. */
+    private static final int BLOCK_BYTES = 8 << 10;
+
     private final String partition;
     private final PartitionLog log;
     private final Executor io;
     private long newestEndOffset;
+    private long replayBytes; // since the newest snapshot
     private CompletableFuture<Void> newest = NOTHING;
 
     ProducerKeeper(String partition, PartitionLog log, Executor io) {
         this.partition = partition;
         this.log = log;
         this.io = io;
+        this.replayBytes = log.sizeBytes(); // nobody knows how much of it an earlier process has kept
+    }
+
+    /** The log has a batch more. */
+    void staged(int sizeBytes) {
+        replayBytes += Math.min(sizeBytes, BLOCK_BYTES);
+    }
+
+    boolean isWorthwhile() {
+        return replayBytes >= REPLAYED_BYTES;
     }
 
     /**
@@ -35,6 +52,7 @@ final class ProducerKeeper {
      * that a crash took away. A failure is logged and costs only a longer replay.
      */
     CompletableFuture<Void> take(ProducerStates states, long endOffset) {
+        replayBytes = 0;
         if (endOffset == newestEndOffset || states.size() == 0) {
             return CompletableFuture.completedFuture(null);
         }

@@ -13,6 +13,7 @@ import io.varve.replication.AppendResult.Appended;
 import io.varve.replication.AppendResult.Indeterminate;
 import io.varve.replication.AppendResult.Rejected;
 import io.varve.storage.LogSettings;
+import io.varve.storage.StorageException;
 import io.varve.storage.testkit.SimFs;
 import java.util.ArrayList;
 import java.util.List;
@@ -225,6 +226,31 @@ class PartitionTest {
                     .isInstanceOfSatisfying(
                             Appended.class,
                             appended -> assertThat(appended.baseOffset()).isZero());
+        }
+    }
+
+    @Test
+    void shouldKeepItsProducersForEvery32LargeBatchesHoweverLarge() throws StorageException {
+        try (ReplicaHouse house = house(new SimFs(1))) {
+            Partition partition = house.lead(0, 1);
+            for (int batches = 1; batches <= 70; batches++) {
+                get(append(partition, TestBatches.idempotentSized(batches - 1, 100_000)));
+                get(partition.maintain(System.currentTimeMillis()));
+                assertThat(house.producersKeptUpTo(partition)).isEqualTo(batches / 32 * 32);
+            }
+        }
+    }
+
+    @Test
+    void shouldKeepItsProducersAtTheFirstPassAfterACrash() throws StorageException {
+        SimFs files = new SimFs(1);
+        ReplicaHouse first = house(files);
+        get(append(first.lead(0, 1), TestBatches.idempotentSized(0, 300_000)));
+        first.kill();
+        try (ReplicaHouse second = house(files)) {
+            Partition partition = second.lead(0, 2);
+            get(partition.maintain(System.currentTimeMillis()));
+            assertThat(second.producersKeptUpTo(partition)).isEqualTo(1);
         }
     }
 

@@ -15,6 +15,8 @@ import io.varve.storage.DirectorySettings;
 import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
+import io.varve.storage.ProducerSnapshot;
+import io.varve.storage.StorageException;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -118,6 +120,16 @@ final class ReplicaHouse implements AutoCloseable {
         } catch (Exception e) {
             throw new IllegalStateException(e);
         }
+    }
+
+    /** Where the newest snapshot of the producers ends; 0 if there is none. */
+    long producersKeptUpTo(Partition partition) throws StorageException {
+        return directory
+                .find(partition.id())
+                .orElseThrow()
+                .producerSnapshot(Long.MAX_VALUE)
+                .map(ProducerSnapshot::endOffset)
+                .orElse(0L);
     }
 
     Partition lead(int number, int leaderEpoch) {

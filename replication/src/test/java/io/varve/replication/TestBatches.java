@@ -23,6 +23,11 @@ public final class TestBatches {
         return Chunk.of(buffer(producerId, producerEpoch, baseSequence, records, 10, 1_000));
     }
 
+    /** One record of producer 5. */
+    static Chunk idempotentSized(int sequence, int valueBytes) {
+        return Chunk.of(buffer(5, 0, sequence, 1, valueBytes, System.currentTimeMillis()));
+    }
+
     public static Chunk sized(int records, int valueBytes, long timestampMillis) {
         return Chunk.of(buffer(
                 BatchHeader.NO_PRODUCER_ID,
