@@ -68,7 +68,8 @@ final class PartitionBuffer {
      *
      * @param waiter its future or callback
      * @param batchBytes the limit of a new batch
-     * @param reservedBytes 0, or exactly {@code batchBytes}; taken over, and what is not needed is given back
+     * @param reservedBytes 0, or exactly {@code batchBytes}: then there is room, so that nobody waits twice. Taken over
+     *     unless the record has to move; what is not needed is given back
      */
     synchronized Append append(
             long timestampMs,
@@ -84,21 +85,20 @@ final class PartitionBuffer {
             return Append.CLOSED;
         }
         int recordBytes = RecordBatch.sizeUpperBound(key, value, headers);
-        long spareBytes = reservedBytes;
         RecordBatch current = open;
         if (current != null) {
             long growth = current.growthFor(recordBytes);
-            if (growth > 0) {
-                if (spareBytes == 0 && !budget.tryReserve(growth)) {
-                    return Append.NEEDS_ROOM;
-                }
-                current.reservedBytes += growth;
-                giveBack(spareBytes, growth);
-                spareBytes = 0;
+            if (growth > 0 && !reserve(growth, reservedBytes)) {
+                hurried = true; // who waits may need just this batch's memory
+                return Append.NEEDS_ROOM;
             }
             if (current.tryAppend(timestampMs, key, value, headers, waiter)) {
-                giveBack(spareBytes, 0);
+                current.reservedBytes += growth;
+                giveBack(reservedBytes, growth);
                 return Append.DONE;
+            }
+            if (reservedBytes == 0) {
+                current.reservedBytes += growth; // goes back with the rest
             }
             seal(current);
         }
@@ -106,16 +106,15 @@ final class PartitionBuffer {
         // every replica a message and a flush of its own.
         if (choice == Choice.STICKY && (current != null || unanswered == 0 || turnBytes >= batchBytes)) {
             turnBytes = 0;
-            giveBack(spareBytes, 0);
             return Append.MOVE;
         }
         int firstBytes = Math.min(batchBytes, Math.max(expectedBytes, recordBytes));
         // Records without a key fill one batch at a time, which must not be hurried off half way for want of room.
         int takenBytes = choice == Choice.GIVEN ? firstBytes : batchBytes;
-        if (spareBytes == 0 && !budget.tryReserve(takenBytes)) {
+        if (!reserve(takenBytes, reservedBytes)) {
             return Append.NEEDS_ROOM;
         }
-        giveBack(spareBytes, takenBytes);
+        giveBack(reservedBytes, takenBytes);
         BatchBuilder builder = new BatchBuilder(codec, batchBytes, firstBytes);
         RecordBatch next = new RecordBatch(this, builder, batchBytes, takenBytes, System.nanoTime());
         if (!next.tryAppend(timestampMs, key, value, headers, waiter)) {
@@ -166,9 +165,13 @@ final class PartitionBuffer {
         closed = true;
     }
 
-    private void giveBack(long spareBytes, long usedBytes) {
-        if (spareBytes > 0) {
-            budget.release(spareBytes - usedBytes);
+    private boolean reserve(long bytes, long reservedBytes) {
+        return reservedBytes > 0 || budget.tryReserve(bytes);
+    }
+
+    private void giveBack(long reservedBytes, long usedBytes) {
+        if (reservedBytes > 0) {
+            budget.release(reservedBytes - usedBytes);
         }
     }
 

@@ -152,7 +152,6 @@ final class TopicBuffers {
                     sender.look(buffer);
                     number = moveSticky(number, known.length);
                     choice = Choice.MOVED;
-                    reserved = 0;
                 }
                 case NEEDS_ROOM -> {
                     sender.look(buffer);

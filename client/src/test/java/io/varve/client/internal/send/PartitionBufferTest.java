@@ -63,11 +63,32 @@ class PartitionBufferTest {
             assertThat(budget.usedBytes() - 60_000).isBetween(records * 1000L, records * 2100L + 4096);
         }
         assertThat(records).isEqualTo(32);
+        assertThat(keyed.look(new ArrayList<>()).hurried()).isTrue();
 
         budget.release(60_000);
         assertThat(budget.tryReserve(64 << 10)).isTrue();
         assertThat(offerKilobyte(keyed, 64 << 10)).isEqualTo(Append.DONE);
         assertThat(budget.usedBytes()).isEqualTo(64 << 10);
+    }
+
+    @Test
+    void shouldNotMakeWaitAgainWhoBringsRoomForARecordThatNeedsANewBatch() {
+        MemoryBudget budget = new MemoryBudget(200_000);
+        PartitionBuffer keyed = new PartitionBuffer("t", 0, BatchCodec.NONE, budget, new HashSet<>());
+        offerKilobyte(keyed, 0);
+        budget.reserve(300_000); // others have all the rest, and more
+        budget.reserve(101_000);
+        assertThat(keyed.append(
+                        0,
+                        null,
+                        new byte[100_000],
+                        List.of(),
+                        new CompletableFuture<>(),
+                        101_000,
+                        101_000,
+                        Choice.GIVEN))
+                .isEqualTo(Append.DONE_LOOK);
+        assertThat(budget.usedBytes() - 300_000).isBetween(101_000L, 101_500L);
     }
 
     private static Append offerKilobyte(PartitionBuffer to, int reservedBytes) {
