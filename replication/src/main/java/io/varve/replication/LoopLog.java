@@ -130,10 +130,10 @@ final class LoopLog implements ReplicaLog {
     public void truncateTo(long offset, Done done) {
         tail.truncateTo(offset);
         runtime.probe().cutting(log.id(), offset);
-        complete(
-                snapshots.settled().thenCompose(none -> log.truncateTo(offset)),
-                done,
-                end -> runtime.probe().cut(log.id(), end));
+        complete(snapshots.settled().thenCompose(none -> log.truncateTo(offset)), done, end -> {
+            snapshots.cut(end);
+            runtime.probe().cut(log.id(), end);
+        });
     }
 
     @Override
@@ -151,7 +151,10 @@ final class LoopLog implements ReplicaLog {
         complete(
                 log.failure().isPresent() ? log.reopen() : CompletableFuture.completedFuture(log.stagedEndOffset()),
                 done,
-                end -> runtime.probe().reopened(log.id()));
+                end -> {
+                    snapshots.cut(end);
+                    runtime.probe().reopened(log.id());
+                });
     }
 
     @Override

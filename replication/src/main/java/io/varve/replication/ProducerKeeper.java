@@ -24,6 +24,9 @@ final class ProducerKeeper {
     /** A replay goes from header to header, and reads one block of a batch however large it is. */
     private static final int BLOCK_BYTES = 8 << 10;
 
+    /** But each producer's first and last batch may be read whole, for their checksums: so 4 MiB are enough, too. */
+    private static final int WHOLE_ONE_IN = 16;
+
     private final String partition;
     private final PartitionLog log;
     private final Executor io;
@@ -40,7 +43,15 @@ final class ProducerKeeper {
 
     /** The log has a batch more. */
     void staged(int sizeBytes) {
-        replayBytes += Math.min(sizeBytes, BLOCK_BYTES);
+        replayBytes += Math.max(Math.min(sizeBytes, BLOCK_BYTES), sizeBytes / WHOLE_ONE_IN);
+    }
+
+    /** The log was cut; snapshots beyond its end have gone with it. */
+    void cut(long endOffset) {
+        if (endOffset < newestEndOffset) {
+            newestEndOffset = 0;
+            replayBytes = log.sizeBytes();
+        }
     }
 
     boolean isWorthwhile() {

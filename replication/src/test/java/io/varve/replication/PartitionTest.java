@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PartitionTest {
     private static final long TAIL = 1 << 20;
@@ -229,14 +231,15 @@ class PartitionTest {
         }
     }
 
-    @Test
-    void shouldKeepItsProducersForEvery32LargeBatchesHoweverLarge() throws StorageException {
+    @ParameterizedTest
+    @CsvSource({"100000, 32", "900000, 5"})
+    void shouldKeepItsProducersByWhatAReplayWouldRead(int batchBytes, int every) throws StorageException {
         try (ReplicaHouse house = house(new SimFs(1))) {
             Partition partition = house.lead(0, 1);
-            for (int batches = 1; batches <= 70; batches++) {
-                get(append(partition, TestBatches.idempotentSized(batches - 1, 100_000)));
+            for (int batches = 1; batches <= 2 * every + 1; batches++) {
+                get(append(partition, TestBatches.idempotentSized(batches - 1, batchBytes)));
                 get(partition.maintain(System.currentTimeMillis()));
-                assertThat(house.producersKeptUpTo(partition)).isEqualTo(batches / 32 * 32);
+                assertThat(house.producersKeptUpTo(partition)).isEqualTo(batches / every * every);
             }
         }
     }

@@ -104,6 +104,24 @@ class ProducerReplayTest {
         assertThat(ProducerReplay.of(log, "t-0", 0, true).sameAs(right)).isTrue();
     }
 
+    @Test
+    void shouldKeepProducersAgainWhenACutTookTheirSnapshot() throws Exception {
+        Chunk large = TestBatches.idempotentSized(0, 300_000);
+        large.assign(18, 1);
+        log.stage(large);
+        Chunk last = TestBatches.idempotentSized(1, 10);
+        last.assign(19, 1);
+        log.stage(last);
+        log.flush().join();
+        ProducerKeeper keeper = new ProducerKeeper("t-0", log, Runnable::run);
+        keeper.take(ProducerReplay.of(log, "t-0", 0, true), 20).join();
+
+        keeper.cut(log.truncateTo(20).join());
+        assertThat(keeper.isWorthwhile()).isFalse();
+        keeper.cut(log.truncateTo(19).join());
+        assertThat(keeper.isWorthwhile()).isTrue();
+    }
+
     private void moveStart(long offset) throws StorageException {
         LogStarts.keepProducers(log, "t-0", offset, 0, true);
         log.advanceLogStart(offset, log.writtenEndOffset()).join();

@@ -33,7 +33,10 @@ final class SimVoters implements VoterPort {
     private static final long ATTEMPT_NANOS = 3_000_000_000L;
     private static final long DEAD_NANOS = 4_000_000_000L;
 
-    /** A node's channel pings after 10 s of silence and ends 5 s later, however often its calls time out and are made anew. */
+    /**
+     * A node's channel pings after 10 s of silence and ends 5 s later, however often its calls time out and are made anew.
+     * Pings are not simulated: here it ends, too, when the voter is there and has answered nothing.
+     */
     private static final long KEEPALIVE_NANOS = 15_000_000_000L;
 
     private static final long NOT_SILENT = Long.MIN_VALUE;
