@@ -41,7 +41,6 @@ final class ProducerKeeper {
         this.replayBytes = log.sizeBytes(); // nobody knows how much of it an earlier process has kept
     }
 
-    /** The log has a batch more. */
     void staged(int sizeBytes) {
         replayBytes += Math.max(Math.min(sizeBytes, BLOCK_BYTES), sizeBytes / WHOLE_ONE_IN);
     }

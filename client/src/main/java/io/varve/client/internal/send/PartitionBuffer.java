@@ -34,7 +34,7 @@ final class PartitionBuffer {
         GIVEN,
         /** Records without a key go here at the moment; another partition would do as well. */
         STICKY,
-        /** They do from this one on. */
+        /** It has no key, and has just moved here: it moves no further. */
         MOVED
     }
 
@@ -67,6 +67,7 @@ final class PartitionBuffer {
      * Adds a record to the open batch, or to a new one.
      *
      * @param waiter its future or callback
+     * @param recordBytes what a batch of this record alone takes at most
      * @param batchBytes the limit of a new batch
      * @param reservedBytes 0, or exactly {@code batchBytes}: then there is room, so that nobody waits twice. Taken over
      *     unless the record has to move; what is not needed is given back
@@ -77,6 +78,7 @@ final class PartitionBuffer {
             byte @Nullable [] value,
             List<RecordHeader> headers,
             Object waiter,
+            int recordBytes,
             int batchBytes,
             long reservedBytes,
             Choice choice) {
@@ -84,7 +86,6 @@ final class PartitionBuffer {
             budget.release(reservedBytes);
             return Append.CLOSED;
         }
-        int recordBytes = RecordBatch.sizeUpperBound(key, value, headers);
         RecordBatch current = open;
         if (current != null) {
             long growth = current.growthFor(recordBytes);

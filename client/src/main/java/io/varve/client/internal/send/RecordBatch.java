@@ -70,10 +70,6 @@ final class RecordBatch {
         this.openedNanos = openedNanos;
     }
 
-    static int sizeUpperBound(byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers) {
-        return BatchBuilder.sizeUpperBound(key == null ? 0 : key.length, value == null ? 0 : value.length, headers);
-    }
-
     /** What has to be reserved in addition before such a record is offered. It doubles, as the builder's array does. */
     long growthFor(int recordBytes) {
         long neededBytes = (long) sizeBytes() + recordBytes;

@@ -10,6 +10,7 @@ import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.producer.Reasons;
 import io.varve.client.internal.send.PartitionBuffer.Choice;
 import io.varve.proto.v1.TopicMetadata;
+import io.varve.record.BatchBuilder;
 import io.varve.record.Murmur2;
 import io.varve.record.RecordHeader;
 import io.varve.record.RecordLabel;
@@ -73,7 +74,7 @@ final class TopicBuffers {
             boolean hurry) {
         PartitionBuffer[] known = partitions;
         if (known == null) {
-            int bytes = RecordBatch.sizeUpperBound(key, value, headers);
+            int bytes = sizeUpperBound(key, value, headers);
             VarveException full = room.reserve(bytes, sender::hurry);
             if (full != null) {
                 return full;
@@ -128,12 +129,12 @@ final class TopicBuffers {
             return Exceptions.of(withoutKey());
         }
         Choice choice = partition == null && key == null && known.length > 1 ? Choice.STICKY : Choice.GIVEN;
-        int needed = RecordBatch.sizeUpperBound(key, value, headers);
+        int needed = sizeUpperBound(key, value, headers);
         int batchBytes = Math.min(Math.max(batchSizeBytes, needed), maxBatchBytes);
         int reserved = 0;
         while (true) {
             PartitionBuffer buffer = known[number];
-            switch (buffer.append(timestampMs, key, value, headers, waiter, batchBytes, reserved, choice)) {
+            switch (buffer.append(timestampMs, key, value, headers, waiter, needed, batchBytes, reserved, choice)) {
                 case DONE -> {
                     if (hurry) {
                         buffer.hurry();
@@ -248,6 +249,10 @@ final class TopicBuffers {
     /** Done when nothing is kept that is kept now. */
     synchronized CompletableFuture<Void> routed() {
         return routed;
+    }
+
+    private static int sizeUpperBound(byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers) {
+        return BatchBuilder.sizeUpperBound(key == null ? 0 : key.length, value == null ? 0 : value.length, headers);
     }
 
     private ErrorDetails tooLarge(byte @Nullable [] key, int neededBytes, int limitBytes) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.send.PartitionBuffer.Append;
 import io.varve.client.internal.send.PartitionBuffer.Choice;
+import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -84,6 +85,7 @@ class PartitionBufferTest {
                         new byte[100_000],
                         List.of(),
                         new CompletableFuture<>(),
+                        bound(100_000),
                         101_000,
                         101_000,
                         Choice.GIVEN))
@@ -93,17 +95,37 @@ class PartitionBufferTest {
 
     private static Append offerKilobyte(PartitionBuffer to, int reservedBytes) {
         return to.append(
-                0, null, new byte[1000], List.of(), new CompletableFuture<>(), 64 << 10, reservedBytes, Choice.GIVEN);
+                0,
+                null,
+                new byte[1000],
+                List.of(),
+                new CompletableFuture<>(),
+                bound(1000),
+                64 << 10,
+                reservedBytes,
+                Choice.GIVEN);
+    }
+
+    private static int bound(int valueBytes) {
+        return BatchBuilder.sizeUpperBound(0, valueBytes, List.of());
     }
 
     private RecordBatch sendOne(CompletableFuture<Object> answer) {
-        buffer.append(0, null, new byte[100], List.of(), answer, BATCH_BYTES, 0, Choice.GIVEN);
+        buffer.append(0, null, new byte[100], List.of(), answer, bound(100), BATCH_BYTES, 0, Choice.GIVEN);
         return seal();
     }
 
     private Append offer() {
         return buffer.append(
-                0, null, new byte[100], List.of(), new CompletableFuture<>(), BATCH_BYTES, 0, Choice.STICKY);
+                0,
+                null,
+                new byte[100],
+                List.of(),
+                new CompletableFuture<>(),
+                bound(100),
+                BATCH_BYTES,
+                0,
+                Choice.STICKY);
     }
 
     private RecordBatch seal() {
