@@ -57,6 +57,9 @@ public interface DataDirectory extends AutoCloseable {
     /** Durably notes a new log, empty and without a directory until its first append; an existing one is returned with the new settings. */
     PartitionLog create(LogId id, LogSettings settings) throws StorageException;
 
+    /** The same for many, which share flushes. After a failure some of them may be there. */
+    void createAll(Map<LogId, LogSettings> logs) throws StorageException;
+
     /** Durably forgets a log and deletes its files. Readers at work finish first. Unknown ids are ignored. */
     void delete(LogId id) throws StorageException;
 

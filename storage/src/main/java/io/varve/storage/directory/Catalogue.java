@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -63,7 +64,7 @@ final class Catalogue implements AutoCloseable {
     }
 
     private synchronized void replay(ByteBuffer entry) {
-        LogId id = new LogId(new UUID(entry.getLong(4), entry.getLong(12)), entry.getInt(20));
+        LogId id = id(entry);
         lastIncarnation = Math.max(lastIncarnation, entry.getLong(24));
         if (entry.getInt(0) == CAME) {
             incarnations.put(id, entry.getLong(24));
@@ -88,14 +89,14 @@ final class Catalogue implements AutoCloseable {
     }
 
     /** Durable when it returns. */
-    void add(LogId id) throws IOException {
-        ByteBuffer entry;
+    void add(Collection<LogId> ids) throws IOException {
+        List<ByteBuffer> came = new ArrayList<>();
         synchronized (this) {
-            entry = entry(CAME, id, ++lastIncarnation);
+            ids.forEach(id -> came.add(entry(CAME, id, ++lastIncarnation)));
         }
-        entries.append(entry);
+        entries.appendAll(came);
         synchronized (this) {
-            incarnations.put(id, entry.getLong(24));
+            came.forEach(entry -> incarnations.put(id(entry), entry.getLong(24)));
         }
     }
 
@@ -120,6 +121,10 @@ final class Catalogue implements AutoCloseable {
         List<ByteBuffer> kept = new ArrayList<>();
         incarnations.forEach((id, incarnation) -> kept.add(entry(CAME, id, incarnation)));
         entries.rewrite(kept);
+    }
+
+    private static LogId id(ByteBuffer entry) {
+        return new LogId(new UUID(entry.getLong(4), entry.getLong(12)), entry.getInt(20));
     }
 
     private static ByteBuffer entry(int kind, LogId id, long incarnation) {

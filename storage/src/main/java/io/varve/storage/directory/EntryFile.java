@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * The entries have one size so that a torn end can be told from damage: behind the first bad entry no good one follows, and none of the bad ones was
- * written from end to end.
+ * written from end to end. A power loss while many are appended may leave a hole, which passes for damage; all that was durable is found then, too.
  *
  * <p><i>thread-safe</i>
  */
@@ -33,16 +33,16 @@ final class EntryFile implements AutoCloseable {
     private static final int HEADER_BYTES = 16;
     private static final int CRC_BYTES = Integer.BYTES;
 
-    /** One appended entry on its way. */
+    /** The entries of one append on their way. */
     private static final class Pending {
-        final ByteBuffer payload;
+        final List<ByteBuffer> payloads;
         boolean done; // guarded by writing
 
         @Nullable
         IOException failure; // guarded by writing
 
-        Pending(ByteBuffer payload) {
-            this.payload = payload;
+        Pending(List<ByteBuffer> payloads) {
+            this.payloads = payloads;
         }
     }
 
@@ -59,6 +59,7 @@ final class EntryFile implements AutoCloseable {
     private List<Pending> pending = new ArrayList<>(); // guarded by this
     private @Nullable StoreFile file; // guarded by writing
     private int count; // guarded by writing; entries that are durable
+    private boolean writeFailed; // guarded by writing
     private boolean flushFailed; // guarded by writing
 
     private EntryFile(FileStore files, Path path, long magic, int payloadBytes) {
@@ -170,7 +171,15 @@ final class EntryFile implements AutoCloseable {
 
     /** Durable when it returns. After a failed flush every further append fails, too (P36). */
     void append(ByteBuffer payload) throws IOException {
-        Pending mine = new Pending(payload);
+        appendAll(List.of(payload));
+    }
+
+    /** The same with one flush for all. */
+    void appendAll(List<ByteBuffer> payloads) throws IOException {
+        if (payloads.isEmpty()) {
+            return;
+        }
+        Pending mine = new Pending(payloads);
         synchronized (this) {
             pending.add(mine);
         }
@@ -196,7 +205,7 @@ final class EntryFile implements AutoCloseable {
         }
         @Nullable IOException failure = null;
         try {
-            write(group);
+            write(group.stream().flatMap(each -> each.payloads.stream()).toList());
         } catch (IOException e) {
             failure = e;
         }
@@ -206,17 +215,22 @@ final class EntryFile implements AutoCloseable {
         }
     }
 
-    private void write(List<Pending> group) throws IOException {
+    private void write(List<ByteBuffer> payloads) throws IOException {
         StoreFile open = file;
         if (flushFailed || open == null) {
             throw new IOException(path + " is closed or failed before");
         }
-        ByteBuffer bytes = ByteBuffer.allocate(group.size() * entryBytes);
+        ByteBuffer bytes = ByteBuffer.allocate(payloads.size() * entryBytes);
         int index = count;
-        for (Pending each : group) {
-            put(bytes, index++, each.payload);
+        for (ByteBuffer payload : payloads) {
+            put(bytes, index++, payload);
         }
+        if (writeFailed) { // whole entries of it may be there, and would count behind these
+            open.truncate(position());
+        }
+        writeFailed = true;
         open.writeFully(bytes.flip(), position());
+        writeFailed = false;
         try {
             open.force();
         } catch (IOException e) {

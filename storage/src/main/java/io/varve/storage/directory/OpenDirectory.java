@@ -204,24 +204,36 @@ public final class OpenDirectory implements DataDirectory, LogHome {
 
     @Override
     public PartitionLog create(LogId id, LogSettings logSettings) throws StorageException {
-        SegmentedLog existing = logs.get(id);
-        if (leaving.contains(id)) {
-            throw new StorageException(Kind.CLOSED, "log " + id + " is on its way out, its files are not gone yet");
-        }
-        if (existing != null) {
-            existing.configure(logSettings);
-            return existing;
-        }
-        requireOpen();
+        createAll(Map.of(id, logSettings));
+        return find(id).orElseThrow(() -> onItsWayOut(id));
+    }
+
+    @Override
+    public void createAll(Map<LogId, LogSettings> wanted) throws StorageException {
+        Map<LogId, SegmentedLog> created = new TreeMap<>();
         try {
-            checkpoints.forget(id, this::currentCheckpoints);
-            SegmentedLog created = SegmentedLog.open(id, this, logSettings, Checkpoint.NONE, EpochChain.EMPTY);
-            catalogue.add(id);
-            SegmentedLog first = logs.putIfAbsent(id, created);
-            return first != null ? first : created;
+            for (Map.Entry<LogId, LogSettings> each : wanted.entrySet()) {
+                LogId id = each.getKey();
+                SegmentedLog existing = logs.get(id);
+                if (leaving.contains(id)) {
+                    throw onItsWayOut(id);
+                } else if (existing != null) {
+                    existing.configure(each.getValue());
+                } else {
+                    requireOpen();
+                    checkpoints.forget(id, this::currentCheckpoints);
+                    created.put(id, SegmentedLog.open(id, this, each.getValue(), Checkpoint.NONE, EpochChain.EMPTY));
+                }
+            }
+            catalogue.add(created.keySet());
         } catch (IOException e) {
-            throw failed("creating log " + id, e);
+            throw failed("creating logs", e);
         }
+        created.forEach(logs::putIfAbsent);
+    }
+
+    private static StorageException onItsWayOut(LogId id) {
+        return new StorageException(Kind.CLOSED, "log " + id + " is on its way out, its files are not gone yet");
     }
 
     @Override
