@@ -20,6 +20,7 @@ import io.varve.replication.protocol.Members;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogId;
+import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.StorageException;
 import java.util.ArrayList;
@@ -84,9 +85,9 @@ final class RoleTransitions {
         RoleUpdate wanted = roles.onUpdate(update, runtime.node().brokerEpoch());
         if (update.reset()) {
             image.topics().all().forEach(this::configure);
-        } else {
+        } else { // not for a change of one partition: it would wake the topic's thousands
             update.deltas().stream()
-                    .flatMap(delta -> delta.changedTopics().stream())
+                    .flatMap(delta -> delta.configuredTopics().stream())
                     .distinct()
                     .forEach(id -> image.topic(id).ifPresent(this::configure));
         }
@@ -122,7 +123,9 @@ final class RoleTransitions {
     private CompletableFuture<Void> perform(MetadataImage image, List<RoleChange> changes) {
         Members members = ReplicaMetadata.members(image);
         List<CompletableFuture<Void>> taken = new ArrayList<>();
-        for (RoleChange change : withUnfinished(changes)) {
+        List<RoleChange> all = withUnfinished(changes);
+        createLogs(image, all);
+        for (RoleChange change : all) {
             if (change instanceof Lead lead) {
                 open(image, lead).ifPresent(partition -> taken.add(lead(partition, lead.state(), members)));
             } else if (change instanceof Hold hold) {
@@ -136,6 +139,26 @@ final class RoleTransitions {
             }
         }
         return CompletableFuture.allOf(taken.toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** All at once: with a flush for each, a large topic would keep this node from the next leader change for seconds. */
+    private void createLogs(MetadataImage image, List<RoleChange> changes) {
+        Map<LogId, LogSettings> wanted = new LinkedHashMap<>();
+        for (RoleChange change : changes) {
+            ReplicaId id = change.replica();
+            if ((change instanceof Lead || change instanceof Hold)
+                    && table.find(id.topicId(), id.partition()).isEmpty()
+                    && departures.isOver(id)) {
+                image.topic(id.topicId())
+                        .ifPresent(
+                                topic -> wanted.put(logId(id), settings(topic).log()));
+            }
+        }
+        try {
+            directory.createAll(wanted);
+        } catch (StorageException e) {
+            LOG.debug("{} logs cannot be created together; each says why when it is opened", wanted.size(), e);
+        }
     }
 
     /** What is to be tried again comes first, but for replicas of which there is news: the newest wins. */

@@ -13,7 +13,6 @@ import io.varve.node.upkeep.Compactor;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.TaskHealth;
 import io.varve.replication.LoopGroup;
-import io.varve.replication.NodeFacts;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
@@ -90,7 +89,7 @@ class CompactionOfManyTest {
 
     private HostedPartition hosted(PartitionLog log, LoopGroup loops) {
         PartitionRuntime runtime = new PartitionRuntime(
-                loops, Runnable::run, PooledByteBufAllocator.DEFAULT, PartitionEvents.NONE, new Unregistered());
+                loops, Runnable::run, PooledByteBufAllocator.DEFAULT, PartitionEvents.NONE, new RegisteredAs(0));
         ReplicaSettings settings =
                 new ReplicaSettings(1, Durability.FLUSHED, true, 1 << 20, ReplicaSettings.DEFAULT_STAGED_BYTES_MAX);
         int number = log.id().partition();
@@ -114,23 +113,5 @@ class CompactionOfManyTest {
                         throw e.getCause();
                     }
                 });
-    }
-
-    private record Unregistered() implements NodeFacts {
-
-        @Override
-        public long brokerEpoch() {
-            return 0;
-        }
-
-        @Override
-        public long metadataIndex() {
-            return 0;
-        }
-
-        @Override
-        public long nextSession() {
-            return 0;
-        }
     }
 }

@@ -3,7 +3,6 @@ package io.varve.metadata.image;
 
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.BrokerRemovedRecord;
-import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
 import java.util.List;
@@ -29,14 +28,12 @@ public record MetadataDelta(long index, long term, long prevIndex, List<Metadata
         return records.isEmpty();
     }
 
-    /** Ids of the topics of which anything changed, without those removed. */
-    public Set<UUID> changedTopics() {
+    /** Ids of the topics that came or have other configs, without those removed. */
+    public Set<UUID> configuredTopics() {
         var ids = new TreeSet<UUID>();
         for (var r : records) {
             if (r instanceof TopicRecord t) {
                 ids.add(t.id());
-            } else if (r instanceof PartitionRecord p) {
-                ids.add(p.topicId());
             } else if (r instanceof TopicRemovedRecord removed) {
                 ids.remove(removed.id());
             }

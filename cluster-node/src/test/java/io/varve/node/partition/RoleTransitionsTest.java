@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.partition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.PooledByteBufAllocator;
+import io.varve.metadata.command.BrokerRef;
+import io.varve.metadata.image.Durability;
+import io.varve.metadata.image.MetadataDelta;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MetadataRecord;
+import io.varve.metadata.image.MetadataRecord.PartitionRecord;
+import io.varve.metadata.image.MetadataRecord.TopicRecord;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.stream.MetadataUpdate;
+import io.varve.replication.LoopGroup;
+import io.varve.replication.PartitionEvents;
+import io.varve.replication.PartitionRuntime;
+import io.varve.storage.DataDirectory;
+import io.varve.storage.DirectoryIdentity;
+import io.varve.storage.DirectorySettings;
+import io.varve.storage.LogId;
+import io.varve.storage.LogSettings;
+import io.varve.storage.PartitionLog;
+import io.varve.storage.file.TimedFiles;
+import io.varve.storage.testkit.SimFs;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class RoleTransitionsTest {
+
+    private static final int PARTITIONS = 100;
+    private static final UUID TOPIC = new UUID(3, 3);
+    private static final UUID DIRECTORY = new UUID(2, 2);
+
+    private final AtomicInteger flushes = new AtomicInteger();
+    private final LoopGroup loops = new LoopGroup(1, 0);
+    private final DataDirectory directory;
+    private final RoleTransitions transitions;
+    private MetadataImage image = MetadataImage.EMPTY;
+
+    RoleTransitionsTest() throws Exception {
+        var files = new TimedFiles(new SimFs(1), nanos -> flushes.incrementAndGet());
+        Path data = Path.of("/data");
+        DataDirectory.format(files, data, new DirectoryIdentity(new UUID(1, 1), 1, DIRECTORY, 1));
+        directory = DataDirectory.open(files, data, DirectorySettings.of(Runnable::run));
+        transitions = new RoleTransitions(
+                1,
+                directory,
+                new PartitionRuntime(
+                        loops,
+                        Runnable::run,
+                        PooledByteBufAllocator.DEFAULT,
+                        PartitionEvents.NONE,
+                        new RegisteredAs(1)),
+                new PartitionTable(),
+                new DamagedReplicas(() -> new BrokerRef(1, 1), report -> new CompletableFuture<>()),
+                TopicSettings::of);
+        flushes.set(0);
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        loops.close();
+        directory.close();
+    }
+
+    @Test
+    void shouldMakeTheLogsOfATopicWithOneFlush() {
+        createTopic();
+
+        assertThat(directory.logs()).hasSize(PARTITIONS);
+        assertThat(flushes).hasValue(1);
+    }
+
+    @Test
+    void shouldLeaveOtherPartitionsAloneWhenOneChanges() {
+        createTopic();
+        LogSettings untouched = LogSettings.DEFAULT;
+        log(1).configure(untouched);
+
+        take(List.of(new PartitionRecord(TOPIC, partition(0).nextEpoch())));
+
+        assertThat(log(1).settings()).isSameAs(untouched);
+    }
+
+    @Test
+    void shouldGiveEveryPartitionTheNewConfigsOfItsTopic() {
+        createTopic();
+
+        take(List.of(topic(Map.of("retention.bytes", "12345"))));
+
+        assertThat(directory.logs().values())
+                .hasSize(PARTITIONS)
+                .allSatisfy(log -> assertThat(log.settings().retentionBytes()).isEqualTo(12_345));
+    }
+
+    private PartitionLog log(int partition) {
+        return directory.find(new LogId(TOPIC, partition)).orElseThrow();
+    }
+
+    private void createTopic() {
+        List<MetadataRecord> records = new ArrayList<>(List.of(topic(Map.of())));
+        for (int i = 0; i < PARTITIONS; i++) {
+            records.add(new PartitionRecord(TOPIC, partition(i)));
+        }
+        take(records);
+    }
+
+    private static TopicRecord topic(Map<String, String> configs) {
+        return new TopicRecord(TOPIC, "orders", new TreeMap<>(configs), Durability.FLUSHED);
+    }
+
+    private static PartitionImage partition(int number) {
+        return new PartitionImage(
+                number,
+                new PartitionImage.Assignment(List.of(2, 1), List.of(new UUID(2, 3), DIRECTORY)),
+                new PartitionImage.InSync(List.of(2, 1), List.of(), List.of()),
+                new PartitionImage.Leadership(2, 1),
+                1,
+                1,
+                Durability.FLUSHED,
+                -1);
+    }
+
+    private void take(List<MetadataRecord> records) {
+        var delta = new MetadataDelta(image.index() + 1, 1, image.index(), records);
+        image = image.plus(delta);
+        var unused = transitions.take(MetadataUpdate.of(delta, image), 0);
+        transitions.takenUp().join();
+    }
+}
