@@ -8,11 +8,12 @@ import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.image.CommandResult.PartitionResult;
 import io.varve.metadata.image.MetadataError;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.replication.Partition;
 import io.varve.replication.PeerPort.Proposal;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.InSyncAnswer.Verdict;
 import io.varve.replication.protocol.InSyncProposal;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries to the controller which replicas are in sync: what the partitions of a loop propose in one turn is one command
- * (P20). When to say it again is the replica's to decide. <i>Thread-safe.</i>
+ * Carries to the controller which replicas are in sync (P20), with one command under way at a time: meanwhile the newest proposal
+ * of each partition waits for the next one. So a slow controller gets fewer and larger commands, not more of them. When to say it
+ * again is the replica's to decide. <i>Thread-safe.</i>
  */
 public final class InSyncRequests {
 
@@ -35,8 +37,14 @@ public final class InSyncRequests {
     /** A command has a largest size, and holds up others while it is applied. */
     private static final int PARTITIONS_PER_COMMAND = 1_000;
 
+    /** Replicas repeat themselves once a second. Then the next command goes anyway: an answer may never come. */
+    private static final int MOST_REPETITIONS = 2;
+
     private final int nodeId;
     private final Function<AlterPartition, CompletableFuture<List<PartitionResult>>> controller;
+    private final Map<Partition, Proposal> waiting = new LinkedHashMap<>(); // guarded by this
+    private final Map<Partition, Integer> repeated = new HashMap<>(); // since the last command; guarded by this
+    private @Nullable List<Proposal> underWay; // guarded by this
 
     /** @param controller gives one result for each partition, in the same order; must not block: partition loops call it */
     public InSyncRequests(int nodeId, Function<AlterPartition, CompletableFuture<List<PartitionResult>>> controller) {
@@ -45,32 +53,74 @@ public final class InSyncRequests {
     }
 
     void propose(List<Proposal> proposals) {
-        Map<Long, List<Proposal>> byLeader = new LinkedHashMap<>(); // broker epochs of this node: one, as a rule
-        for (Proposal each : proposals) {
-            byLeader.computeIfAbsent(each.proposal().leaderBrokerEpoch(), epoch -> new ArrayList<>())
-                    .add(each);
-        }
-        byLeader.forEach((epoch, all) -> {
-            for (int from = 0; from < all.size(); from += PARTITIONS_PER_COMMAND) {
-                ask(epoch, all.subList(from, Math.min(all.size(), from + PARTITIONS_PER_COMMAND)));
+        synchronized (this) {
+            for (Proposal each : proposals) {
+                if (each.equals(waiting.put(each.partition(), each))
+                        && repeated.merge(each.partition(), 1, Integer::sum) >= MOST_REPETITIONS) {
+                    underWay = null;
+                }
             }
-        });
+        }
+        askNext();
     }
 
-    private void ask(long brokerEpoch, List<Proposal> proposals) {
-        AlterPartition command = new AlterPartition(
-                new BrokerRef(nodeId, brokerEpoch),
-                proposals.stream().map(each -> toAlter(each.proposal())).toList());
-        var unused = controller.apply(command).whenComplete((results, failure) -> {
-            if (failure != null) {
-                LOG.info("{} proposals of in-sync sets are not answered: {}", proposals.size(), failure.toString());
+    private void askNext() {
+        List<Proposal> proposals = takeNext();
+        if (proposals.isEmpty()) {
+            return;
+        }
+        // Whatever is thrown is a failure of the future: the next command need not wait.
+        var unused = CompletableFuture.completedFuture(proposals)
+                .thenCompose(this::ask)
+                .whenComplete((results, failure) -> {
+                    try {
+                        answered(proposals, results, failure);
+                    } finally {
+                        synchronized (this) {
+                            underWay = proposals.equals(underWay) ? null : underWay;
+                        }
+                        askNext();
+                    }
+                });
+    }
+
+    private CompletableFuture<List<PartitionResult>> ask(List<Proposal> proposals) {
+        return controller.apply(new AlterPartition(
+                new BrokerRef(nodeId, proposals.get(0).proposal().leaderBrokerEpoch()),
+                proposals.stream().map(each -> toAlter(each.proposal())).toList()));
+    }
+
+    /** Those that have waited longest, of one broker epoch of this node; none while a command is under way. */
+    private synchronized List<Proposal> takeNext() {
+        if (underWay != null || waiting.isEmpty()) {
+            return List.of();
+        }
+        long brokerEpoch = waiting.values().iterator().next().proposal().leaderBrokerEpoch();
+        List<Proposal> next = waiting.values().stream()
+                .filter(each -> each.proposal().leaderBrokerEpoch() == brokerEpoch)
+                .limit(PARTITIONS_PER_COMMAND)
+                .toList();
+        next.forEach(each -> waiting.remove(each.partition()));
+        underWay = next;
+        repeated.clear();
+        return next;
+    }
+
+    private void answered(List<Proposal> proposals, List<PartitionResult> results, @Nullable Throwable failure) {
+        if (failure != null) {
+            LOG.info("{} proposals of in-sync sets are not answered: {}", proposals.size(), failure.toString());
+        }
+        for (int i = 0; i < proposals.size(); i++) {
+            Proposal proposal = proposals.get(i);
+            Optional<MetadataError> error = failure == null ? results.get(i).error() : rejection(failure);
+            Verdict verdict = failure != null && error.isEmpty() ? Verdict.UNKNOWN : verdict(error.orElse(null));
+            if (verdict != Verdict.UNKNOWN) {
+                synchronized (this) {
+                    waiting.remove(proposal.partition(), proposal); // said again meanwhile
+                }
             }
-            for (int i = 0; i < proposals.size(); i++) {
-                Optional<MetadataError> error = failure == null ? results.get(i).error() : rejection(failure);
-                boolean unknown = failure != null && error.isEmpty();
-                answer(proposals.get(i), unknown ? Verdict.UNKNOWN : verdict(error.orElse(null)));
-            }
-        });
+            answer(proposal, verdict);
+        }
     }
 
     private static PartitionToAlter toAlter(InSyncProposal proposal) {
