@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.ratis;
 
+import io.varve.loop.BoundedPool;
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.MetadataQuorum;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -43,6 +45,7 @@ public final class RatisQuorum implements MetadataQuorum {
     private static final Logger LOG = LoggerFactory.getLogger(RatisQuorum.class);
     private static final long TRANSFER_MILLIS = 3_000;
     private static final long SNAPSHOT_MILLIS = 10_000;
+    private static final int MOST_WAITING = 4_096;
 
     private final RaftGroupId group;
     private final RaftServer server;
@@ -50,6 +53,9 @@ public final class RatisQuorum implements MetadataQuorum {
     private final Listeners listeners;
     private final RaftDirectory directory;
     private final ClientId client = ClientId.randomId();
+    // Ratis keeps its caller until the entry is in its log, and the caller has heartbeats to answer. One thread keeps
+    // the order.
+    private final Executor submitter = BoundedPool.of("raft-submit", 1, MOST_WAITING);
     private final Watchdog watchdog;
     private final RatisShutdown shutdown;
     private final AppendFilter filter;
@@ -103,6 +109,14 @@ public final class RatisQuorum implements MetadataQuorum {
 
     /** Bytes as they are: for tests of what must never be written. */
     CompletableFuture<ApplyReply> submit(byte[] bytes) {
+        try {
+            return CompletableFuture.supplyAsync(() -> append(bytes), submitter).thenCompose(reply -> reply);
+        } catch (RejectedExecutionException e) {
+            return CompletableFuture.failedFuture(Rejections.tooMany());
+        }
+    }
+
+    private CompletableFuture<ApplyReply> append(byte[] bytes) {
         try {
             if (closed || !server.getDivision(group).getInfo().isLeader()) {
                 return CompletableFuture.failedFuture(Rejections.notLeader(leader().nodeId()));

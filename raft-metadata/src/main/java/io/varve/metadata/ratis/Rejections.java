@@ -25,8 +25,7 @@ final class Rejections {
             return MetadataRejection.notApplied(
                     ErrorReason.ERROR_REASON_NOT_CONTROLLER, "this node is not, or no longer, the active controller");
         } else if (cause instanceof ResourceUnavailableException) {
-            return MetadataRejection.notApplied(
-                    ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED, "too many metadata commands are under way");
+            return tooMany();
         } else if (cause instanceof ReconfigurationInProgressException) {
             return MetadataRejection.notApplied(
                     ErrorReason.ERROR_REASON_INVALID_UPDATE_VERSION,
@@ -46,6 +45,11 @@ final class Rejections {
         }
         return MetadataRejection.indeterminate(
                 ErrorReason.ERROR_REASON_QUORUM_UNAVAILABLE, "the metadata quorum failed: " + cause);
+    }
+
+    static MetadataRejection tooMany() {
+        return MetadataRejection.notApplied(
+                ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED, "too many metadata commands are under way");
     }
 
     /** @param leader the node that leads; 0 if none is known */

@@ -5,11 +5,13 @@ import static io.varve.metadata.machine.World.uuid;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.varve.metadata.ApplyReply;
 import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.QuorumListener;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.NoOp;
+import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
@@ -23,8 +25,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +65,28 @@ class RatisQuorumTest {
         try (var voter = Voter.lead(elsewhere)) {
             assertThat(voter.quorum.image()).isEqualTo(image);
             assertThat(voter.ready.get()).isGreaterThanOrEqualTo(3);
+        }
+    }
+
+    /** Who submits is the controller, and has heartbeats to answer meanwhile. */
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void shouldNotKeepWhoSubmitsWhileRatisIsBusy() throws Exception {
+        try (var voter = Voter.lead(directory)) {
+            var field = RatisQuorum.class.getDeclaredField("server");
+            field.setAccessible(true);
+            var server = (RaftServer) field.get(voter.quorum);
+            var noOp = MetadataCommand.unfenced(new CommandBody.NoOp(0, 0));
+            CompletableFuture<ApplyReply> first;
+            CompletableFuture<ApplyReply> second;
+
+            synchronized (server.getDivision(server.getGroupIds().iterator().next())) { // what every append needs
+                first = voter.quorum.submit(noOp);
+                second = voter.quorum.submit(noOp);
+                assertThat(first).isNotDone();
+            }
+
+            assertThat(first.get().index()).isLessThan(second.get().index());
         }
     }
 
