@@ -23,8 +23,8 @@ abstract class LoopMember {
     /** About every {@link PartitionLoop#TICK_NANOS}; called until it answers false. */
     abstract boolean tick(long nowNanos);
 
-    /** A sign of life from a node, while there are ticks. */
-    abstract void linkHeard(int node);
+    /** When a node gave a sign of life since the last tick; the next one follows. */
+    abstract void linkHeard(int node, long nanos);
 
     /** One of the above has thrown. */
     abstract void failed(Throwable cause);

@@ -6,7 +6,9 @@ import io.varve.replication.port.CatchUps;
 import io.varve.storage.TailCache;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,14 +20,20 @@ import org.slf4j.LoggerFactory;
  * <p>*Thread-safe*; methods that say so are *confined to the partition loop*.
  */
 public final class PartitionLoop implements AutoCloseable {
-    /** Granularity of the deadlines of appends. */
+    /** Granularity of the deadlines of appends, while few wait. */
     static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** A tick visits all that wait. With more than this ticks are rarer, or waiting would take the time that ends it. */
+    private static final int MEMBERS_PER_TICK = 100;
+
+    private static final long LONGEST_TICK_NANOS = 10 * TICK_NANOS;
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionLoop.class);
 
     private final String name;
     private final ArrayList<LoopMember> touched = new ArrayList<>();
     private final Set<LoopMember> ticking = new LinkedHashSet<>();
+    private final Map<Integer, Long> heardSinceTick = new TreeMap<>();
     private final LoopReplicas replicas = new LoopReplicas();
     private final LoopOutbox outbox = new LoopOutbox();
     private final TailCache tailCache;
@@ -69,12 +77,14 @@ public final class PartitionLoop implements AutoCloseable {
     }
 
     /**
-     * A sign of life from a node. Whoever is at rest has nobody who could be late, so thousands of replicas are spared the news of every link. Confined to the
+     * A sign of life from a node, passed on with the next tick. Whoever is at rest has nobody who could be late, and is spared the news. Confined to the
      * partition loop.
      */
     void linkHeard(int node) {
         replicas.linkHeard(node, loop.nowNanos());
-        ticking.forEach(member -> member.linkHeard(node));
+        if (!ticking.isEmpty()) {
+            heardSinceTick.put(node, loop.nowNanos());
+        }
     }
 
     /** When this turn began. Confined to the partition loop. */
@@ -110,9 +120,11 @@ public final class PartitionLoop implements AutoCloseable {
     private void tickLater() {
         if (!ticks) {
             ticks = true;
-            loop.schedule(TICK_NANOS, () -> {
+            long nanos = Math.min(TICK_NANOS * (1 + ticking.size() / MEMBERS_PER_TICK), LONGEST_TICK_NANOS);
+            loop.schedule(nanos, () -> {
                 ticks = false;
                 ticking.removeIf(member -> !tick(member));
+                heardSinceTick.clear();
                 if (!ticking.isEmpty()) {
                     tickLater();
                 }
@@ -122,6 +134,7 @@ public final class PartitionLoop implements AutoCloseable {
 
     private boolean tick(LoopMember member) {
         try {
+            heardSinceTick.forEach(member::linkHeard);
             return member.tick(loop.nowNanos());
         } catch (Throwable t) {
             member.failed(t);

@@ -275,9 +275,8 @@ final class ReplicaShell extends LoopMember {
     }
 
     @Override
-    void linkHeard(int node) {
-        replica.linkHeard(node, loop.nowNanos());
-        touched();
+    void linkHeard(int node, long nanos) {
+        replica.linkHeard(node, nanos);
     }
 
     @Override
