@@ -20,8 +20,9 @@ import org.slf4j.LoggerFactory;
 public final class NetworkLoop implements Loop {
 
     static final int CAPACITY = 64 * 1024;
+    static final int TURN_EVENTS = 256;
+    static final long MOST_BUSY_NANOS = 1_000_000;
     private static final int QUEUE_CHUNK = 64;
-    private static final int TURN_EVENTS = 256;
     private static final Logger LOG = LoggerFactory.getLogger(NetworkLoop.class);
 
     private final String name;
@@ -31,6 +32,7 @@ public final class NetworkLoop implements Loop {
     private final MpscUnboundedArrayQueue<Runnable> events = new MpscUnboundedArrayQueue<>(QUEUE_CHUNK);
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private volatile boolean closed; // volatile: any thread closes
+    private long busyNanos; // confined to the loop: of turns that followed each other
     private long nowNanos = System.nanoTime(); // confined to the loop, as the next
     private long nowMillis = System.currentTimeMillis();
 
@@ -86,24 +88,56 @@ public final class NetworkLoop implements Loop {
         if (scheduled.compareAndSet(false, true)) {
             try {
                 loop.execute(this::turn);
-            } catch (RejectedExecutionException e) { // the loops are shut down: what is left is accounted for here
-                synchronized (this) {
-                    turn();
-                }
+            } catch (RejectedExecutionException e) {
+                turnWithoutThread();
             }
         }
     }
 
+    /**
+     * Netty looks at its sockets only when no task is left, or after a second and 64 of them: turn after turn would keep
+     * pulses and heartbeats unread. What is scheduled runs after the next look.
+     */
+    private void turnAfterSockets() {
+        if (scheduled.compareAndSet(false, true)) {
+            try {
+                loop.schedule(this::turn, 0, TimeUnit.NANOSECONDS).addListener(task -> {
+                    if (task.isCancelled()) {
+                        turnWithoutThread();
+                    }
+                });
+            } catch (RejectedExecutionException e) {
+                turnWithoutThread();
+            }
+        }
+    }
+
+    /** The loops are shut down: what is left is accounted for here. */
+    private synchronized void turnWithoutThread() {
+        turn();
+    }
+
     private void turn() {
-        scheduled.set(false); // before the events are taken: what comes later schedules again
         nowNanos = System.nanoTime();
         nowMillis = System.currentTimeMillis();
-        Runnable event;
-        for (int i = 0; i < TURN_EVENTS && (event = events.poll()) != null; i++) {
-            guarded(event);
+        try {
+            Runnable event;
+            for (int i = 0; i < TURN_EVENTS && (event = events.poll()) != null; i++) {
+                guarded(event);
+            }
+            guarded(endOfTurn);
+        } finally {
+            scheduled.set(false); // before the look at the events: what comes later schedules again
         }
-        guarded(endOfTurn);
-        if (!events.isEmpty()) {
+        if (events.isEmpty()) {
+            busyNanos = 0;
+            return;
+        }
+        busyNanos += System.nanoTime() - nowNanos;
+        if (busyNanos >= MOST_BUSY_NANOS && !loop.isShuttingDown()) {
+            busyNanos = 0;
+            turnAfterSockets();
+        } else {
             turnSoon();
         }
     }
