@@ -42,7 +42,8 @@ final class HighWatermarkRule extends Invariant {
                 continue; // what counts was said by a process before the one that runs, or before it heard that the
                 // topic is gone
             }
-            if (replica.removals > 0 && partition.departedAt(member) > view.partitionEpoch()) {
+            if (replica.removals >= partition.departures(member)
+                    && partition.departedAt(member) > view.partitionEpoch()) {
                 continue; // said by a copy that was moved away since; the one that is there came back empty (P43)
             }
             ReplicaView now = evidence.sound(replica);
