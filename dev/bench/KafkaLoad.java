@@ -22,6 +22,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -130,7 +131,20 @@ final class KafkaLoad {
         }
     }
 
+    /** A node that still makes thousands of logs says that it does not know their topic. */
     private static long end(String servers, String topic) throws Exception {
+        for (long began = System.nanoTime(); ; Thread.sleep(500)) {
+            try {
+                return endNow(servers, topic);
+            } catch (ExecutionException e) {
+                if (!(e.getCause() instanceof RetriableException) || System.nanoTime() - began > 5 * PATIENCE.toNanos()) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private static long endNow(String servers, String topic) throws Exception {
         try (Admin admin = admin(servers)) {
             Map<TopicPartition, OffsetSpec> asked = new HashMap<>();
             admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions().forEach(p ->
@@ -211,8 +225,8 @@ final class KafkaLoad {
             producer.send(new ProducerRecord<>(topic, key, values[i % VALUES]), (stored, error) -> {
                 if (error == null) {
                     micros[acknowledged.getAndIncrement()] = (int) ((System.nanoTime() - due) / 1000);
-                } else {
-                    failed.incrementAndGet();
+                } else if (failed.incrementAndGet() == 1) {
+                    System.err.println("the first record that failed: " + error);
                 }
             });
         }
