@@ -22,13 +22,13 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** What {@code varve bench} does, with Kafka's own client, and its figures under the same names. */
 final class KafkaLoad {
     private static final int VALUES = 64;
+    private static final long STEADY_NANOS_PER_REPLICA = 1_000_000;
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     /** Without arguments: a command for each line of input, and a line of output when it is done. */
@@ -65,6 +65,7 @@ final class KafkaLoad {
                         map(args, 8));
             case "consume" -> consume(servers, topic, Long.parseLong(args[3]), Long.parseLong(args[4]));
             case "whole" -> whole(servers, topic);
+            case "made" -> made(servers, topic, Integer.parseInt(args[3]));
             case "end" -> System.out.println(end(servers, topic));
             default -> throw new IllegalArgumentException(args[0]);
         }
@@ -118,6 +119,27 @@ final class KafkaLoad {
         }
     }
 
+    /**
+     * Returns when every replica has its log, and all have stayed in sync for a while. Kafka says that a topic is whole while it still makes thousands of
+     * logs, and then takes their followers out of sync; a producer's first batch that is refused for that is out of order for ever.
+     */
+    private static void made(String servers, String topic, int replicas) throws Exception {
+        try (Admin admin = admin(servers)) {
+            List<Integer> nodes = admin.describeCluster().nodes().get().stream().map(Node::id).toList();
+            long steadySince = System.nanoTime();
+            while (System.nanoTime() - steadySince < replicas * STEADY_NANOS_PER_REPLICA) {
+                long logs = admin.describeLogDirs(nodes).allDescriptions().get().values().stream()
+                        .flatMap(directories -> directories.values().stream())
+                        .flatMap(directory -> directory.replicaInfos().keySet().stream())
+                        .filter(log -> log.topic().equals(topic))
+                        .count();
+                boolean steady = logs == replicas && isWhole(admin, topic);
+                Thread.sleep(1_000);
+                steadySince = steady ? steadySince : System.nanoTime();
+            }
+        }
+    }
+
     private static boolean isWhole(Admin admin, String topic) throws InterruptedException {
         try {
             TopicDescription described =
@@ -131,20 +153,7 @@ final class KafkaLoad {
         }
     }
 
-    /** A node that still makes thousands of logs says that it does not know their topic. */
     private static long end(String servers, String topic) throws Exception {
-        for (long began = System.nanoTime(); ; Thread.sleep(500)) {
-            try {
-                return endNow(servers, topic);
-            } catch (ExecutionException e) {
-                if (!(e.getCause() instanceof RetriableException) || System.nanoTime() - began > 5 * PATIENCE.toNanos()) {
-                    throw e;
-                }
-            }
-        }
-    }
-
-    private static long endNow(String servers, String topic) throws Exception {
         try (Admin admin = admin(servers)) {
             Map<TopicPartition, OffsetSpec> asked = new HashMap<>();
             admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions().forEach(p ->
