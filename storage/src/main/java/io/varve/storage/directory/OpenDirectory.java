@@ -86,24 +86,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
                 identity.directoryId(),
                 settings.journal(),
                 settings.ioPool(),
-                journaledLogs());
-    }
-
-    private Journal.Logs journaledLogs() {
-        return new Journal.Logs() {
-            @Override
-            public CompletableFuture<Void> flush(LogId id, long endOffset) {
-                SegmentedLog log = logs.get(id);
-                return log == null || log.isFlushedItselfTo(endOffset)
-                        ? CompletableFuture.completedFuture(null)
-                        : log.flush();
-            }
-
-            @Override
-            public void goOffline(StorageException cause) {
-                OpenDirectory.this.goOffline(cause);
-            }
-        };
+                new JournaledLogs(logs, this));
     }
 
     public static DataDirectory open(FileStore files, Path path, DirectorySettings settings) throws StorageException {

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.storage.directory;
+
+import io.varve.storage.LogId;
+import io.varve.storage.StorageException;
+import io.varve.storage.journal.Journal;
+import io.varve.storage.segment.LogHome;
+import io.varve.storage.segment.SegmentedLog;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The logs of a directory as its journal sees them.
+ *
+ * <p><i>thread-safe</i>
+ */
+record JournaledLogs(Map<LogId, SegmentedLog> logs, LogHome home) implements Journal.Logs {
+
+    @Override
+    public CompletableFuture<Void> flush(LogId id, long endOffset) {
+        SegmentedLog log = logs.get(id);
+        return log == null || log.isFlushedItselfTo(endOffset) ? CompletableFuture.completedFuture(null) : log.flush();
+    }
+
+    @Override
+    public void goOffline(StorageException cause) {
+        home.goOffline(cause);
+    }
+}
