@@ -61,8 +61,8 @@ public final class KafkaEntrance implements Entrance {
     }
 
     @Override
-    public CompletableFuture<Void> failed(String name, Origin from) {
-        return passwords.failed(name, from);
+    public CompletableFuture<Void> failed(String name, Origin from, String why) {
+        return passwords.failed(name, from, why);
     }
 
     @Override

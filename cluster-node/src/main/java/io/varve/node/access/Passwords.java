@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.access;
 
+import io.varve.kafka.port.Entrance;
 import io.varve.kafka.port.Origin;
 import io.varve.loop.BoundedPool;
 import io.varve.metadata.access.Asker;
@@ -106,8 +107,13 @@ public final class Passwords implements AutoCloseable {
 
     /** Notes it. Completes when the answer may go: nobody can lock others out, it only takes longer if they fail often. */
     public CompletableFuture<Void> failed(String name, Origin from) {
+        return failed(name, from, Entrance.WRONG_PASSWORD);
+    }
+
+    /** The same with another reason for the audit log. */
+    CompletableFuture<Void> failed(String name, Origin from, String why) {
         Asker who = asker(name, from);
-        audit.loginFailed(who.principal(), from, "wrong name or password");
+        audit.loginFailed(who.principal(), from, why);
         count(who);
         return turn(name, from);
     }

@@ -16,6 +16,9 @@ import java.util.function.Consumer;
 /** Who comes in, and what they may do. *Thread-safe.* */
 public interface Entrance {
 
+    /** The reason for a failed login that does not reveal whether the user exists. */
+    String WRONG_PASSWORD = "wrong name or password";
+
     Permissions anonymous(Origin from);
 
     /** @throws Refusal if it is not believed */
@@ -27,8 +30,8 @@ public interface Entrance {
     /** The user if the password is right; fails while too many ask. */
     CompletableFuture<Optional<UserImage>> check(String name, String password, Origin from);
 
-    /** Somebody failed to prove a password in another way. Completes when they may be told. */
-    CompletableFuture<Void> failed(String name, Origin from);
+    /** Audits and counts a login that failed outside {@link #check}. Completes when the throttle allows the response. */
+    CompletableFuture<Void> failed(String name, Origin from, String why);
 
     /** Completes when this name may hear from this address how a login goes: later, after many failures. */
     CompletableFuture<Void> turn(String name, Origin from);

@@ -6,9 +6,12 @@ import io.varve.kafka.port.Entrance;
 import io.varve.transport.FrameConnection;
 import java.net.InetAddress;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.SaslAuthenticateRequest;
 import org.jspecify.annotations.Nullable;
 
 /** One request on its way to its answer, which may come from any thread, once. */
@@ -20,6 +23,7 @@ public final class Call {
     private final String clientId;
     private final int sizeBytes;
     private final Entrance.Permissions permissions;
+    private boolean isRawToken;
     private boolean done; // confined to the event loop, as all below
     private @Nullable ApiMessage answer;
 
@@ -37,6 +41,14 @@ public final class Call {
         this.clientId = clientId;
         this.sizeBytes = sizeBytes;
         this.permissions = connection.login().permissions().during(request.apiKey().name);
+    }
+
+    /** A SASL token that came without a request header, and is answered without a response header. */
+    static Call ofRawToken(
+            KafkaConnection connection, SaslAuthenticateRequest request, FrameReadable frame, int sizeBytes) {
+        Call call = new Call(connection, request, frame, 0, "", sizeBytes);
+        call.isRawToken = true;
+        return call;
     }
 
     public KafkaConnection connection() {
@@ -112,8 +124,25 @@ public final class Call {
 
     /** Returns the bytes of record batches in it. */
     int write(FrameConnection to) {
+        if (isRawToken && answer instanceof SaslAuthenticateResponseData reply) {
+            writeRawToken(to, reply);
+            return 0;
+        }
         return answer == null
                 ? 0
                 : FrameWritable.write(to, correlationId, key().responseHeaderVersion(version()), answer, version());
+    }
+
+    /** A raw token has no error code: the client learns of a failure when the connection closes. */
+    private static void writeRawToken(FrameConnection to, SaslAuthenticateResponseData reply) {
+        if (reply.errorCode() != Errors.NONE.code()) {
+            to.refuse("its login failed: " + reply.errorMessage());
+            return;
+        }
+        byte[] token = reply.authBytes();
+        to.write(to.allocator()
+                .directBuffer(Integer.BYTES + token.length)
+                .writeInt(token.length)
+                .writeBytes(token));
     }
 }

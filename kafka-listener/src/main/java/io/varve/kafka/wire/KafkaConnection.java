@@ -8,6 +8,7 @@ import io.varve.transport.FrameHandler;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -20,6 +21,7 @@ import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.SaslAuthenticateRequest;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -96,7 +98,7 @@ public final class KafkaConnection implements FrameHandler {
     public static void serveLogin(Apis apis) {
         apis.<SaslHandshakeRequestData>serve(
                         ApiKeys.SASL_HANDSHAKE,
-                        1,
+                        0,
                         1,
                         (call, request) -> call.connection().login.shakeHands(call, request))
                 .<SaslAuthenticateRequestData>serve(
@@ -194,7 +196,11 @@ public final class KafkaConnection implements FrameHandler {
             ByteBuf frame = frames.remove();
             beginning = true;
             try {
-                begin(frame);
+                if (login.expectsRawToken()) {
+                    beginRawToken(frame);
+                } else {
+                    begin(frame);
+                }
             } catch (RuntimeException e) { // of a request that is none
                 LOG.debug("a request of {} cannot be read", connection, e);
                 connection.refuse("a request that cannot be read: " + e.getMessage());
@@ -253,9 +259,22 @@ public final class KafkaConnection implements FrameHandler {
             connection.refuse("it asks for " + api.key() + ", but " + missing);
             return;
         }
-        Call call = new Call(this, request, in, header.correlationId(), clientId, size);
+        dispatch(api, new Call(this, request, in, header.correlationId(), clientId, size), request, in.batchBytes());
+    }
+
+    /** A raw token takes the path of a SaslAuthenticate request, so both have the same order, throttle and audit. */
+    private void beginRawToken(ByteBuf frame) {
+        int size = frame.readableBytes();
+        FrameReadable in = new FrameReadable(frame);
+        SaslAuthenticateRequest request = new SaslAuthenticateRequest(
+                new SaslAuthenticateRequestData().setAuthBytes(in.readArray(size)), (short) 0);
+        Apis.Api api = Objects.requireNonNull(apis.find(ApiKeys.SASL_AUTHENTICATE.id));
+        dispatch(api, Call.ofRawToken(this, request, in, size), request, 0);
+    }
+
+    private void dispatch(Apis.Api api, Call call, AbstractRequest request, int batchBytes) {
         calls.add(call);
-        traffic.begun(api.key().name, in.batchBytes());
+        traffic.begun(api.key().name, batchBytes);
         try {
             Errors refusal = Needs.refusal(api.key(), request.data(), call.permissions(), topicNames);
             if (refusal == Errors.NONE) {

@@ -28,6 +28,10 @@ final class Login {
     private static final List<String> MECHANISMS = Stream.concat(
                     Stream.of(PLAIN), Arrays.stream(ScramMechanism.values()).map(ScramMechanism::word))
             .toList();
+    private static final String OTHER_IDENTITY =
+            "the authorization id differs from the user name: leave it empty, or make both the same";
+    private static final String IN_THE_CLEAR =
+            "a password came in the clear, and was not looked at: use SCRAM, or a listener with TLS";
 
     private final Entrance entrance;
     private final FrameConnection connection;
@@ -35,6 +39,7 @@ final class Login {
     private final boolean isPrivate;
     private String mechanism = "";
     private @Nullable ScramProof scram;
+    private boolean expectsRawToken;
     private boolean sawCertificate;
     private String missing; // why nothing but a login may be asked for; empty once anything may
     private Runnable unwatch = () -> {};
@@ -52,6 +57,11 @@ final class Login {
 
     Permissions permissions() {
         return permissions;
+    }
+
+    /** Whether the next frame is a SASL token without a request header, as it is after version 0 of the handshake. */
+    boolean expectsRawToken() {
+        return expectsRawToken;
     }
 
     /** Why this cannot be asked for yet; empty if it can. */
@@ -85,6 +95,7 @@ final class Login {
         missing = "its login has not succeeded"; // who fails is not taken for somebody without a name
 
         boolean isKnown = MECHANISMS.contains(mechanism);
+        expectsRawToken = isKnown && call.version() == 0;
         scram = ScramMechanism.of(mechanism)
                 .map(wanted -> new ScramProof(wanted, entrance::challenge))
                 .orElse(null);
@@ -95,15 +106,9 @@ final class Login {
 
     void authenticate(Call call, SaslAuthenticateRequestData request) {
         if (scram != null) {
-            step(call, scram, request.authBytes());
+            call.answer(step(scram, request.authBytes()));
         } else if (mechanism.equals(PLAIN)) {
-            call.answer(plain(request.authBytes())
-                    .thenApplyAsync(
-                            user -> {
-                                user.ifPresent(proven -> isHere(entrance.byPassword(proven, from)));
-                                return user.isPresent() ? new SaslAuthenticateResponseData() : refused();
-                            },
-                            connection::execute));
+            call.answer(plain(request.authBytes()));
         } else {
             call.answer(new SaslAuthenticateResponseData()
                     .setErrorCode(Errors.ILLEGAL_SASL_STATE.code())
@@ -111,24 +116,50 @@ final class Login {
         }
     }
 
-    /** The user if the password is right. */
-    private CompletableFuture<Optional<UserImage>> plain(byte[] message) {
-        String[] parts = new String(message, StandardCharsets.UTF_8).split("\0", -1);
-        if (parts.length != 3 || parts[1].isEmpty() || !isPrivate) {
-            return CompletableFuture.completedFuture(Optional.empty());
+    /** The message is the authorization id, the user name and the password, separated by NUL (RFC 4616). */
+    private CompletableFuture<SaslAuthenticateResponseData> plain(byte[] message) {
+        if (!isPrivate) {
+            return CompletableFuture.completedFuture(refused(IN_THE_CLEAR));
         }
-        return entrance.check(parts[1], parts[2], from);
+        String[] parts = new String(message, StandardCharsets.UTF_8).split("\0", -1);
+        if (parts.length != 3 || parts[1].isEmpty()) {
+            return CompletableFuture.completedFuture(refused(Entrance.WRONG_PASSWORD));
+        }
+        if (!parts[0].isEmpty() && !parts[0].equals(parts[1])) {
+            return failed(parts[1], OTHER_IDENTITY);
+        }
+        return entrance.check(parts[1], parts[2], from)
+                .thenApplyAsync(
+                        user -> {
+                            user.ifPresent(this::succeeded);
+                            return user.isPresent()
+                                    ? new SaslAuthenticateResponseData()
+                                    : refused(Entrance.WRONG_PASSWORD);
+                        },
+                        connection::execute);
     }
 
-    private void step(Call call, ScramProof proof, byte[] message) {
+    private CompletableFuture<SaslAuthenticateResponseData> step(ScramProof proof, byte[] message) {
         Optional<byte[]> reply = proof.next(message);
         if (reply.isEmpty()) {
-            call.answer(entrance.failed(proof.claimed(), from).thenApplyAsync(told -> refused(), connection::execute));
-            return;
+            return failed(proof.claimed(), proof.asksForOtherIdentity() ? OTHER_IDENTITY : Entrance.WRONG_PASSWORD);
         }
-        proof.proven().ifPresent(user -> isHere(entrance.byPassword(user, from)));
-        call.answer(entrance.turn(proof.claimed(), from)
-                .thenApply(now -> new SaslAuthenticateResponseData().setAuthBytes(reply.get())));
+        return entrance.turn(proof.claimed(), from)
+                .thenApplyAsync(
+                        now -> {
+                            proof.proven().ifPresent(this::succeeded);
+                            return new SaslAuthenticateResponseData().setAuthBytes(reply.get());
+                        },
+                        connection::execute);
+    }
+
+    private CompletableFuture<SaslAuthenticateResponseData> failed(String name, String why) {
+        return entrance.failed(name, from, why).thenApply(now -> refused(why));
+    }
+
+    private void succeeded(UserImage user) {
+        expectsRawToken = false;
+        isHere(entrance.byPassword(user, from));
     }
 
     private void isHere(Permissions who) {
@@ -146,12 +177,9 @@ final class Login {
         unwatch.run();
     }
 
-    private SaslAuthenticateResponseData refused() {
+    private static SaslAuthenticateResponseData refused(String why) {
         return new SaslAuthenticateResponseData()
                 .setErrorCode(Errors.SASL_AUTHENTICATION_FAILED.code())
-                .setErrorMessage(
-                        mechanism.equals(PLAIN) && !isPrivate
-                                ? "a password came in the clear, and was not looked at: use SCRAM, or a listener with TLS"
-                                : "wrong name or password");
+                .setErrorMessage(why);
     }
 }

@@ -4,14 +4,6 @@ package io.varve.kafka.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.varve.kafka.port.Entrance;
-import io.varve.kafka.port.Origin;
-import io.varve.metadata.access.Asker;
-import io.varve.metadata.access.ScramMechanism;
-import io.varve.metadata.access.UserImage;
-import io.varve.metadata.command.CommandBody;
-import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.Resource;
 import io.varve.transport.EventLoops;
 import io.varve.transport.FrameLimits;
 import io.varve.transport.FrameServer;
@@ -22,13 +14,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Consumer;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
@@ -51,98 +39,8 @@ import org.junit.jupiter.api.Timeout;
 /** One client's connection, whose requests are answered when a test says so. */
 @Timeout(60)
 class KafkaConnectionTest {
-    private static final KafkaConnection.Room ROOM = new KafkaConnection.Room() {
-        @Override
-        public boolean isThere() {
-            return true;
-        }
-
-        @Override
-        public void whenThere(Runnable event) {
-            event.run();
-        }
-    };
-
     private static final KafkaConnection.Door DOOR =
-            new KafkaConnection.Door(new Everybody(), "kafka", id -> "", false, false);
-
-    /** Whoever comes may do everything. */
-    private record Everybody() implements Entrance, Entrance.Permissions {
-        @Override
-        public Permissions anonymous(Origin from) {
-            return this;
-        }
-
-        @Override
-        public Permissions byCertificate(List<X509Certificate> chain, Origin from) {
-            return this;
-        }
-
-        @Override
-        public Permissions byPassword(UserImage proven, Origin from) {
-            return this;
-        }
-
-        @Override
-        public CompletableFuture<Optional<UserImage>> check(String name, String password, Origin from) {
-            return CompletableFuture.completedFuture(Optional.empty());
-        }
-
-        @Override
-        public CompletableFuture<Void> failed(String name, Origin from) {
-            return CompletableFuture.completedFuture(null);
-        }
-
-        @Override
-        public CompletableFuture<Void> turn(String name, Origin from) {
-            return CompletableFuture.completedFuture(null);
-        }
-
-        @Override
-        public UserImage challenge(String name, ScramMechanism mechanism) {
-            return new UserImage(name, false, List.of(), 0);
-        }
-
-        @Override
-        public Permissions during(String call) {
-            return this;
-        }
-
-        @Override
-        public int produced(long bytes) {
-            return 0;
-        }
-
-        @Override
-        public int consumed(long bytes) {
-            return 0;
-        }
-
-        @Override
-        public Runnable watch(Consumer<String> end) {
-            return () -> {};
-        }
-
-        @Override
-        public Asker who() {
-            return new Asker(Asker.ANONYMOUS, "");
-        }
-
-        @Override
-        public CompletableFuture<Void> change(Permissions by, CommandBody.OfSecurity what) {
-            return CompletableFuture.completedFuture(null);
-        }
-
-        @Override
-        public boolean may(Operation operation, Resource resource, String name) {
-            return true;
-        }
-
-        @Override
-        public boolean sees(Operation operation, Resource resource, String name) {
-            return true;
-        }
-    }
+            new KafkaConnection.Door(new TestEntrance(), "kafka", id -> "", false, false);
 
     private final EventLoops loops = EventLoops.open("kafka", 1);
     private final List<Call> begun = new CopyOnWriteArrayList<>();
@@ -159,7 +57,7 @@ class KafkaConnectionTest {
                 loops,
                 ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                 new FrameLimits(1 << 20, 1 << 20, Duration.ofSeconds(60)),
-                connection -> new KafkaConnection(connection, apis, DOOR, ROOM, Traffic.NONE));
+                connection -> new KafkaConnection(connection, apis, DOOR, TestEntrance.ROOM, Traffic.NONE));
         client = new Socket(InetAddress.getLoopbackAddress(), server.port());
     }
 
