@@ -44,7 +44,7 @@ public interface Admin {
                         + " VarveClient.admin() makes one that can");
     }
 
-    /** All topics ordered by name, without those that begin with {@code __}. */
+    /** All topics ordered by name, without internal ones such as {@code __consumer_offsets}. */
     CompletableFuture<List<TopicListing>> listTopics();
 
     CompletableFuture<List<TopicListing>> listTopics(boolean includeInternal);

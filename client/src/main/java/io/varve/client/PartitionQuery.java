@@ -12,7 +12,7 @@ import java.util.Set;
  * @param conditions at least one of them holds; none for any partition
  * @param leader id of the node that leads them; 0 for any
  * @param replica id of a node that holds them; 0 for any
- * @param includeInternal also those of topics whose names begin with {@code __}
+ * @param includeInternal also those of internal topics, such as {@code __consumer_offsets}
  */
 public record PartitionQuery(
         List<String> topics, Set<Condition> conditions, int leader, int replica, boolean includeInternal) {

@@ -12,7 +12,7 @@ import java.util.TreeMap;
  *
  * @param replicationFactor 0 for the default, min(3, nodes)
  * @param assignments node ids of each partition, the preferred leader first; empty: the cluster decides
- * @param internal whether the cluster itself asks, for a name beginning with {@code __}
+ * @param internal whether the cluster itself asks, for a reserved name
  */
 public record NewTopicSpec(
         String name,

@@ -35,7 +35,7 @@ final class TopicList implements Callable<Integer> {
             description = "Only topics in whose name this regular expression is found.")
     private String regex = "";
 
-    @Option(names = "--internal", description = "Also the cluster's own topics, whose names begin with __.")
+    @Option(names = "--internal", description = "Also list internal topics, such as __consumer_offsets.")
     private boolean internal;
 
     TopicList(Console console) {

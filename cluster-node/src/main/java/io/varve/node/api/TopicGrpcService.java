@@ -8,6 +8,7 @@ import io.varve.metadata.image.CommandResult.TopicResult;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicNames;
 import io.varve.node.access.Rights;
 import io.varve.node.data.RecordDeletions;
 import io.varve.proto.ErrorReasons;
@@ -181,7 +182,7 @@ public final class TopicGrpcService extends TopicServiceGrpc.TopicServiceImplBas
     /** Never fails. */
     private CompletableFuture<CreatePartitionsResult> more(MorePartitions wanted, boolean validateOnly) {
         var answer = CreatePartitionsResult.newBuilder().setName(wanted.getName());
-        if (wanted.getName().startsWith("__")) {
+        if (TopicNames.isReserved(wanted.getName())) {
             return CompletableFuture.completedFuture(answer.setError(ErrorReasons.error(
                             ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
                             "topic " + wanted.getName()

@@ -27,8 +27,8 @@ class PartitionListingsTest {
             .partition("orders", 0, ALL, List.of())
             .topic("bills")
             .partition("bills", 2, List.of(2, 1), List.of(2, 1))
-            .topic("__state")
-            .partition("__state", 1, ALL, ALL)
+            .topic("__varve_state")
+            .partition("__varve_state", 1, ALL, ALL)
             .get();
 
     @Test
@@ -38,7 +38,7 @@ class PartitionListingsTest {
         assertThat(names(list(ListPartitionsRequest.newBuilder()
                         .setIncludeInternal(true)
                         .build())))
-                .contains("__state:0");
+                .contains("__varve_state:0");
     }
 
     @Test

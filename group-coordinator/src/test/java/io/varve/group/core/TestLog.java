@@ -183,7 +183,7 @@ final class TestLog implements GroupPort {
     }
 
     void topic(String name, int partitions) {
-        topics.put(name, new TopicsView.Topic(Uuids.random(), name, partitions, name.startsWith("__")));
+        topics.put(name, new TopicsView.Topic(Uuids.random(), name, partitions, name.equals("__consumer_offsets")));
         topicsChanged();
     }
 

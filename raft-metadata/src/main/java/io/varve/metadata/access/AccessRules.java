@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.access;
 
+import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.util.ArrayList;
@@ -17,8 +18,6 @@ import java.util.function.Consumer;
  * *Immutable.*
  */
 public final class AccessRules {
-
-    private static final String OWN_TOPICS = "__";
 
     private final SecurityImage image;
     private final Map<Place, List<AccessRule>> byPlace = new HashMap<>();
@@ -84,7 +83,7 @@ public final class AccessRules {
 
     private void each(Resource resource, String name, Consumer<AccessRule> action) {
         at(resource, name, false, action);
-        if (resource == Resource.RESOURCE_TOPIC && name.startsWith(OWN_TOPICS)) {
+        if (resource == Resource.RESOURCE_TOPIC && TopicNames.isReserved(name)) {
             return;
         }
         if (!name.equals(AccessRule.ANY)) {

@@ -89,7 +89,7 @@ public sealed interface CommandBody {
     /**
      * @param topicId drawn by the submitter; a topic of this id that is already there counts as created
      * @param replicationFactor 0 for the default, min(3, nodes)
-     * @param internal whether this is the cluster's own topic, whose name may begin with {@code __}
+     * @param internal whether this is the cluster's own topic, whose name may be a reserved one
      */
     record TopicToCreate(
             String name,

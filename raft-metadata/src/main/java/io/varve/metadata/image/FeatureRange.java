@@ -13,8 +13,14 @@ public record FeatureRange(int min, int max) {
     /** From here on there are users and rules. */
     public static final int ACCESS = 4;
 
+    /**
+     * From here on topics take the names and configs that Kafka's do: unreserved names that begin with {@code __}, and configs that
+     * only tune Kafka's storage. Older voters refuse both, and their metadata would diverge.
+     */
+    public static final int KAFKA_TOPICS = 5;
+
     /** What this software understands. */
-    public static final FeatureRange SUPPORTED = new FeatureRange(1, ACCESS);
+    public static final FeatureRange SUPPORTED = new FeatureRange(1, KAFKA_TOPICS);
 
     public boolean contains(int level) {
         return min <= level && level <= max;

@@ -3,6 +3,7 @@ package io.varve.metadata.image;
 
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
+import io.varve.metadata.topic.TopicNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +46,7 @@ public record TopicImage(
 
     /** Whether the topic is the cluster's own. */
     public boolean internal() {
-        return name.startsWith("__");
+        return TopicNames.isReserved(name);
     }
 
     /** All facts about it, in the order in which they make it. */

@@ -79,7 +79,9 @@ final class TopicCommands {
     }
 
     private static Optional<MetadataError> refusal(MetadataImage image, TopicToCreate t, int replicationFactor) {
-        var badName = TopicNames.problem(t.name(), t.internal());
+        var badName = t.internal()
+                ? TopicNames.problem(t.name(), true)
+                : TopicNames.problemAt(image.featureLevel(), t.name());
         if (badName.isPresent()) {
             return refuse(
                     ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,

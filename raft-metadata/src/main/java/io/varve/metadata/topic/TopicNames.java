@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.topic;
 
+import io.varve.metadata.image.FeatureRange;
 import java.util.Optional;
+import java.util.Set;
 
 /** What a topic may be called. */
 public final class TopicNames {
@@ -9,12 +11,44 @@ public final class TopicNames {
     /** In characters. */
     public static final int MAX_LENGTH = 249;
 
-    /** Names that begin so are the cluster's own. */
-    public static final String INTERNAL_PREFIX = "__";
+    private static final String INTERNAL_PREFIX = "__";
+    private static final String RESERVED_PREFIX = "__varve";
+    private static final Set<String> RESERVED = Set.of(
+            "__consumer_offsets",
+            "__transaction_state",
+            "__share_group_state",
+            "__transactions",
+            "__queue_state",
+            "__mqtt_state");
 
     private TopicNames() {}
 
-    /** What is wrong with this name, as a sentence; empty if nothing is. */
+    /**
+     * Whether the name belongs to an internal topic, present or future. The answer does not depend on the feature level: below
+     * {@link FeatureRange#KAFKA_TOPICS}, no other topic whose name begins with {@code __} can exist.
+     */
+    public static boolean isReserved(String name) {
+        return name.startsWith(INTERNAL_PREFIX) && (name.startsWith(RESERVED_PREFIX) || RESERVED.contains(name));
+    }
+
+    /**
+     * Why a client cannot create a topic of this name in a cluster at this feature level; empty if it can. Refusals become part of
+     * the metadata image, so the sentence for the lower levels must remain that of the earlier releases.
+     */
+    public static Optional<String> problemAt(int featureLevel, String name) {
+        if (featureLevel < FeatureRange.KAFKA_TOPICS && name.startsWith(INTERNAL_PREFIX)) {
+            return problem(name, true)
+                    .or(() -> Optional.of("topic name \"" + name + "\": names beginning with \"" + INTERNAL_PREFIX
+                            + "\" are kept for the cluster itself"));
+        }
+        return problem(name, false);
+    }
+
+    /**
+     * What is wrong with this name, as a sentence; empty if nothing is.
+     *
+     * @param internal whether a reserved name is acceptable
+     */
     public static Optional<String> problem(String name, boolean internal) {
         if (name.isEmpty()) {
             return Optional.of("a topic's name must not be empty");
@@ -31,9 +65,8 @@ public final class TopicNames {
                         + " at position " + i + " is not one of A-Z a-z 0-9 . _ -");
             }
         }
-        if (!internal && name.startsWith(INTERNAL_PREFIX)) {
-            return Optional.of("topic name \"" + name + "\": names beginning with \"" + INTERNAL_PREFIX
-                    + "\" are kept for the cluster itself");
+        if (!internal && isReserved(name)) {
+            return Optional.of("topic name \"" + name + "\" is reserved for an internal topic of the cluster");
         }
         return Optional.empty();
     }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class AccessRulesTest {
 
-    private static final List<String> NAMES = List.of("a", "ab", "abc", "b", "__a");
+    private static final List<String> NAMES = List.of("a", "ab", "abc", "b", "__", "__a", "__varve");
     private static final List<String> PRINCIPALS = List.of("User:x", "User:y");
     private static final List<String> HOSTS = List.of("10.0.0.1", "10.0.0.2");
     private static final List<Operation> OPERATIONS = List.of(
@@ -43,7 +43,7 @@ class AccessRulesTest {
             SecurityImage image, Asker who, Operation operation, Resource resource, String name) {
         boolean allowed = false;
         for (AccessRule r : image.rules()) {
-            boolean isOwnTopic = resource == Resource.RESOURCE_TOPIC && name.startsWith("__");
+            boolean isOwnTopic = resource == Resource.RESOURCE_TOPIC && name.equals("__varve");
             boolean matches = r.resource() == resource
                     && (r.principal().equals("User:*") || r.principal().equals(who.principal()))
                     && (r.host().equals("*") || r.host().equals(who.host()))
@@ -88,7 +88,7 @@ class AccessRulesTest {
                 assertThat(rules.decide(who, operation, resource, name).isAllowed())
                         .as("seed %d: %s %s %s %s in %s", seed, who, operation, resource, name, image.rules())
                         .isEqualTo(expected);
-                if (expected && !name.startsWith("__")) {
+                if (expected && !name.equals("__varve")) {
                     assertThat(rules.mayToAny(who, operation, resource))
                             .as("seed %d: %s %s any %s in %s", seed, who, operation, resource, image.rules())
                             .isTrue();

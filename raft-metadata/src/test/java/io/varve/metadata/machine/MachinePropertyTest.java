@@ -258,7 +258,7 @@ class MachinePropertyTest {
                         ? new CommandBody.UnregisterBroker(ref(random, image, node))
                         : new CommandBody.SetBrokerDuty(
                                 node, BrokerImage.Duty.values()[random.nextInt(BrokerImage.Duty.values().length)]);
-            case 18 -> new CommandBody.RaiseFeatureLevel(2 + random.nextInt(3));
+            case 18 -> new CommandBody.RaiseFeatureLevel(2 + random.nextInt(4));
             default -> new CommandBody.AllocateProducerIds(ref(random, image, node));
         };
     }

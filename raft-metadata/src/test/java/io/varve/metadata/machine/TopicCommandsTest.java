@@ -12,6 +12,7 @@ import io.varve.metadata.command.CommandBody.TopicToDelete;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.Durability;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.RequestId;
@@ -54,6 +55,48 @@ class TopicCommandsTest {
         assertThat(TopicConfigs.value(topic, "retention.ms")).isEqualTo("1000");
         assertThat(TopicConfigs.number(topic, "segment.bytes")).isEqualTo(1 << 30);
         assertThat(TopicConfigs.value(topic, "min.insync.replicas")).isEqualTo("1");
+    }
+
+    @Test
+    void shouldCreateAnOrdinaryTopicWhoseNameBeginsWithTwoUnderscores() {
+        world.atLevel(FeatureRange.KAFKA_TOPICS);
+        assertThat(world.create("__debezium-heartbeat.shop", 1, 1, Map.of()).error())
+                .isEmpty();
+        assertThat(world.image()
+                        .topic("__debezium-heartbeat.shop")
+                        .orElseThrow()
+                        .internal())
+                .isFalse();
+    }
+
+    @Test
+    void shouldRefuseReservedNames() {
+        world.atLevel(FeatureRange.KAFKA_TOPICS);
+        for (String name : List.of(
+                "__consumer_offsets",
+                "__transaction_state",
+                "__share_group_state",
+                "__transactions",
+                "__queue_state",
+                "__mqtt_state",
+                "__varve",
+                "__varve_audit")) {
+            assertThat(reason(world.create(name, 1, 1, Map.of())))
+                    .as(name)
+                    .contains(ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION);
+        }
+    }
+
+    /** A refusal is stored with its request, so a voter of the previous release must arrive at the same words. */
+    @Test
+    void shouldRefuseAllNamesWithTwoUnderscoresInTheOldWordsBelowTheirLevel() {
+        world.atLevel(FeatureRange.KAFKA_TOPICS - 1);
+        for (String name : List.of("__heartbeat", "__varve")) {
+            assertThat(world.create(name, 1, 1, Map.of()).error().orElseThrow())
+                    .hasToString("INVALID_TOPIC_EXCEPTION: topic name \"" + name
+                            + "\": names beginning with \"__\" are kept for"
+                            + " the cluster itself (1 to 249 of the characters A-Z a-z 0-9 . _ -)");
+        }
     }
 
     @Test

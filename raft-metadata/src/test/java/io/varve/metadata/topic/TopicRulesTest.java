@@ -11,10 +11,18 @@ class TopicRulesTest {
 
     @Test
     void shouldAcceptOrdinaryNames() {
-        for (var name : List.of("a", "orders", "A-b_c.9", "_x", "x".repeat(249))) {
+        for (var name : List.of(
+                "a",
+                "orders",
+                "A-b_c.9",
+                "_x",
+                "__debezium-heartbeat.shop",
+                "__consumer_offsets2",
+                "__varv",
+                "x".repeat(249))) {
             assertThat(TopicNames.problem(name, false)).as(name).isEmpty();
         }
-        assertThat(TopicNames.problem("__groups", true)).isEmpty();
+        assertThat(TopicNames.problem("__consumer_offsets", true)).isEmpty();
     }
 
     @Test
@@ -30,7 +38,7 @@ class TopicRulesTest {
                 "a\n",
                 "\u0430",
                 "\uD83D\uDE00",
-                "__x",
+                "__varve",
                 "x".repeat(250))) {
             assertThat(TopicNames.problem(name, false)).as(name).isPresent();
         }
