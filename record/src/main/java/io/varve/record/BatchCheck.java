@@ -26,9 +26,9 @@ public record BatchCheck(Kind kind, String detail) {
         /** Record count and last offset delta do not fit each other. */
         BAD_COUNT,
         BAD_CODEC,
-        /** A producer set attributes that only the cluster sets. */
+        /** A producer sent a transactional or control batch. */
         BAD_ATTRIBUTES,
-        /** Producer id, epoch and sequence are neither all set nor all absent. */
+        /** A producer id without an epoch or without a sequence. */
         BAD_PRODUCER,
         /** Bytes after the one batch that a producer sends. */
         NOT_ONE_BATCH,
@@ -40,8 +40,8 @@ public record BatchCheck(Kind kind, String detail) {
 
     private static final BatchCheck VALID = new BatchCheck(Kind.VALID, "");
 
-    /** Bits that a producer may set: codec only; LogAppendTime, transactional and control are the cluster's to set (no transactions yet). */
-    private static final int PRODUCER_ATTRIBUTES = BatchHeader.CODEC_MASK;
+    /** There are no transactions. {@link ProducedHeader} clears the other attributes that are not the producer's to set. */
+    private static final int REFUSED_ATTRIBUTES = BatchHeader.TRANSACTIONAL_BIT | BatchHeader.CONTROL_BIT;
 
     public boolean isValid() {
         return kind == Kind.VALID;
@@ -84,7 +84,7 @@ public record BatchCheck(Kind kind, String detail) {
         return checkFields(b, at);
     }
 
-    /** {@link #check} for what a producer sends: exactly one batch of at least one record, dense offsets, and no attributes of the cluster. */
+    /** {@link #check} for what a producer sends: exactly one batch of at least one record, dense offsets, and not part of a transaction. */
     public static BatchCheck checkProduced(ByteBuffer b, int at, int availableBytes, int maxBatchBytes) {
         BatchCheck check = check(b, at, availableBytes, maxBatchBytes);
         if (!check.isValid()) {
@@ -95,12 +95,11 @@ public record BatchCheck(Kind kind, String detail) {
             return failed(Kind.NOT_ONE_BATCH, "batch of " + sizeBytes + " bytes in a field of " + availableBytes);
         }
         int attributes = BatchHeader.attributes(b, at);
-        if ((attributes & ~PRODUCER_ATTRIBUTES) != 0) {
+        if ((attributes & REFUSED_ATTRIBUTES) != 0) {
             return failed(
                     Kind.BAD_ATTRIBUTES,
                     "attributes 0x" + Integer.toHexString(attributes & 0xffff)
-                            + ", a producer may set the codec only (mask 0x"
-                            + Integer.toHexString(PRODUCER_ATTRIBUTES) + ")");
+                            + " mark a transactional or control batch, and transactions are not supported");
         }
         int count = BatchHeader.recordCount(b, at);
         int lastOffsetDelta = BatchHeader.lastOffsetDelta(b, at);
@@ -134,16 +133,13 @@ public record BatchCheck(Kind kind, String detail) {
         long id = BatchHeader.producerId(b, at);
         short epoch = BatchHeader.producerEpoch(b, at);
         int sequence = BatchHeader.baseSequence(b, at);
-        boolean idempotent = id >= 0 && epoch >= 0 && sequence >= 0;
-        boolean plain = id == BatchHeader.NO_PRODUCER_ID
-                && epoch == BatchHeader.NO_PRODUCER_EPOCH
-                && sequence == BatchHeader.NO_SEQUENCE;
-        return idempotent || plain
+        // Without a producer id, epoch and sequence mean nothing.
+        return id < 0 || (epoch >= 0 && sequence >= 0)
                 ? VALID
                 : failed(
                         Kind.BAD_PRODUCER,
-                        "producer id " + id + ", epoch " + epoch + ", sequence " + sequence
-                                + ": either all are set or all are -1");
+                        "producer id " + id + " with epoch " + epoch + " and sequence " + sequence
+                                + ": an idempotent producer must set both to 0 or more");
     }
 
     private static BatchCheck failed(Kind kind, String detail) {

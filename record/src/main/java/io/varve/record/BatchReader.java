@@ -104,7 +104,7 @@ public final class BatchReader implements Iterator<LogRecord> {
         if (count == 0 || (BatchHeader.isControl(bytes, at) && !withControl)) {
             nextOffset = BatchHeader.nextOffset(bytes, at);
         } else {
-            cursor = records(at, batchEnd);
+            cursor = RecordCursor.of(bytes, at, maxDecompressedBytes);
             openAt = at;
             recordsLeft = count;
             minOffsetDelta = 0;
@@ -120,18 +120,5 @@ public final class BatchReader implements Iterator<LogRecord> {
         }
         nextOffset = BatchHeader.nextOffset(bytes, openAt);
         cursor = null;
-    }
-
-    private RecordCursor records(int at, int batchEnd) {
-        int from = at + BatchHeader.SIZE_BYTES;
-        BatchCodec codec = BatchHeader.codec(bytes, at);
-        if (codec == null) {
-            throw new IllegalStateException("unknown codec in a batch that passed the check");
-        }
-        if (codec == BatchCodec.NONE) {
-            return new RecordCursor(bytes, from, batchEnd);
-        }
-        ByteBuffer records = Compression.decompress(codec, bytes, from, batchEnd - from, maxDecompressedBytes);
-        return new RecordCursor(records, 0, records.limit());
     }
 }

@@ -29,11 +29,30 @@ final class RecordCursor {
     private int recordEnd;
     private final int end;
 
-    RecordCursor(ByteBuffer bytes, int from, int until) {
+    private RecordCursor(ByteBuffer bytes, int from, int until) {
         this.bytes = bytes;
         this.position = from;
         this.recordEnd = from;
         this.end = until;
+    }
+
+    /**
+     * Opens the records of a whole batch, and decompresses them if necessary.
+     *
+     * @throws InvalidBatchException if they cannot be decompressed into {@code maxDecompressedBytes}
+     */
+    static RecordCursor of(ByteBuffer batch, int at, int maxDecompressedBytes) {
+        int from = at + BatchHeader.SIZE_BYTES;
+        int until = at + BatchHeader.sizeInBytes(batch, at);
+        BatchCodec codec = BatchHeader.codec(batch, at);
+        if (codec == null) {
+            throw new InvalidBatchException(BatchCheck.Kind.BAD_CODEC, "the codec is unknown");
+        }
+        if (codec == BatchCodec.NONE) {
+            return new RecordCursor(batch, from, until);
+        }
+        ByteBuffer records = Compression.decompress(codec, batch, from, until - from, maxDecompressedBytes);
+        return new RecordCursor(records, 0, records.limit());
     }
 
     boolean isAtEnd() {
@@ -47,14 +66,7 @@ final class RecordCursor {
             int maxOffsetDelta,
             long baseTimestampMs,
             @Nullable Long logAppendTimeMs) {
-        recordEnd = end;
-        int length = varint();
-        if (length < 0 || length > end - position) {
-            throw bad("record of " + length + " bytes, " + (end - position) + " are left");
-        }
-        recordEnd = position + length;
-        require(1);
-        position++; // attributes
+        int length = beginRecord();
         long timestampDelta = varlong();
         int offsetDelta = varint();
         if (offsetDelta < minOffsetDelta || offsetDelta > maxOffsetDelta) {
@@ -68,6 +80,27 @@ final class RecordCursor {
         }
         long timestampMs = logAppendTimeMs == null ? baseTimestampMs + timestampDelta : logAppendTimeMs;
         return new LogRecord(baseOffset + offsetDelta, timestampMs, key, value, headers);
+    }
+
+    /** Steps over the next record without reading its key, value and headers. */
+    long skipReturningTimestampDelta() {
+        beginRecord();
+        long timestampDelta = varlong();
+        position = recordEnd;
+        return timestampDelta;
+    }
+
+    /** Advances to the next record's timestamp delta, and returns the record's length. */
+    private int beginRecord() {
+        recordEnd = end;
+        int length = varint();
+        if (length < 0 || length > end - position) {
+            throw bad("record of " + length + " bytes, " + (end - position) + " are left");
+        }
+        recordEnd = position + length;
+        require(1);
+        position++; // attributes
+        return length;
     }
 
     private List<RecordHeader> headers() {

@@ -2,9 +2,12 @@
 package io.varve.node.data;
 
 import io.netty.buffer.ByteBuf;
+import io.varve.kafka.port.AppendOptions;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchCheck;
+import io.varve.record.InvalidBatchException;
+import io.varve.record.ProducedHeader;
 import io.varve.replication.Acks;
 import io.varve.replication.Append;
 import io.varve.replication.AppendCompletion;
@@ -12,6 +15,7 @@ import io.varve.replication.Partition;
 import io.varve.replication.RejectReason;
 import io.varve.storage.Chunk;
 import io.varve.transport.ProduceBatch;
+import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +44,7 @@ final class BatchIntake {
      *
      * @param refused hears why it did not come to its partition
      */
-    void submit(ProduceBatch batch, AppendCompletion completion, Consumer<Error> refused) {
+    void submit(ProduceBatch batch, AppendOptions options, AppendCompletion completion, Consumer<Error> refused) {
         ByteBuf bytes = batch.batch();
         Partition partition = lookup.find(batch.topicId(), batch.partition());
         if (partition == null) {
@@ -49,7 +53,7 @@ final class BatchIntake {
             return;
         }
         Acks acks = acks(batch.acks());
-        Error refusal = acks == null ? badAcks(partition, batch) : check(partition, batch);
+        Error refusal = acks == null ? badAcks(partition, batch) : check(partition, batch, options);
         if (refusal != null || acks == null) {
             bytes.release();
             refused.accept(refusal == null ? badAcks(partition, batch) : refusal);
@@ -59,12 +63,12 @@ final class BatchIntake {
         partition.append(new Append(Chunk.of(bytes), acks, batch.leaderEpoch(), deadline, completion));
     }
 
-    private @Nullable Error check(Partition partition, ProduceBatch batch) {
+    private @Nullable Error check(Partition partition, ProduceBatch batch, AppendOptions options) {
         return batch.timeoutMs() < 0
                 ? StatusMapper.refused(
                         ErrorReason.ERROR_REASON_INVALID_REQUEST,
                         "partition " + partition.name() + ": timeout_ms " + batch.timeoutMs() + " is below 0")
-                : check(partition, batch.batch());
+                : admit(partition, batch.batch(), options);
     }
 
     private static Error badAcks(Partition partition, ProduceBatch batch) {
@@ -73,9 +77,9 @@ final class BatchIntake {
                 "partition " + partition.name() + ": acks " + batch.acks() + " is none of NONE, LEADER, ALL");
     }
 
-    /** What speaks against appending these bytes, or null. Borrows them. */
+    /** Returns why the batch must not be appended, or null after normalizing its header in place. Borrows the bytes. */
     @Nullable
-    Error check(Partition partition, ByteBuf bytes) {
+    Error admit(Partition partition, ByteBuf bytes, AppendOptions options) {
         if (partition.name().startsWith(INTERNAL_PREFIX)) {
             return StatusMapper.refused(
                     ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
@@ -86,9 +90,20 @@ final class BatchIntake {
             return StatusMapper.refused(RejectReason.DISK_FULL, full);
         }
         int size = bytes.readableBytes();
-        BatchCheck check = BatchCheck.checkProduced(
-                bytes.nioBuffer(), 0, size, Math.min(partition.maxBatchBytes(), limits.maxBatchBytes()));
-        return check.isValid() ? null : StatusMapper.of(check, partition.name());
+        ByteBuffer batch = bytes.nioBuffer();
+        BatchCheck check =
+                BatchCheck.checkProduced(batch, 0, size, Math.min(partition.maxBatchBytes(), limits.maxBatchBytes()));
+        if (!check.isValid()) {
+            return StatusMapper.of(check, partition.name());
+        }
+        try {
+            ProducedHeader.normalize(batch, 0, System.currentTimeMillis(), options.verifiesMaxTimestamp());
+            return null;
+        } catch (InvalidBatchException e) {
+            return StatusMapper.refused(
+                    ErrorReason.ERROR_REASON_INVALID_RECORD,
+                    "partition " + partition.name() + ": the records cannot be read: " + e.getMessage());
+        }
     }
 
     private long timeoutNanos(int timeoutMs) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.data;
 
+import io.varve.kafka.port.AppendOptions;
 import io.varve.kafka.port.Records;
 import io.varve.proto.v1.Error;
 import io.varve.replication.AppendCompletion;
@@ -36,12 +37,14 @@ public final class KafkaRecords implements Records {
     }
 
     @Override
-    public void append(ProduceBatch batch, AppendCompletion completion, Consumer<Error> refused) {
+    public void append(
+            ProduceBatch batch, AppendOptions options, AppendCompletion completion, Consumer<Error> refused) {
         int size = batch.batch().readableBytes();
         long begun = System.nanoTime();
         budget.take(size);
         intake.submit(
                 batch,
+                options,
                 done -> {
                     budget.give(size);
                     if (done instanceof AppendResult.Appended) {

@@ -5,6 +5,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.varve.kafka.port.AppendOptions;
 import io.varve.node.access.Rights;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
@@ -114,7 +115,7 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
             return;
         }
         try {
-            intake.submit(batch, pending, pending::refuse);
+            intake.submit(batch, AppendOptions.DEFAULT, pending, pending::refuse);
         } catch (RuntimeException e) { // a defect ends the stream; the budget must be given back all the same
             pending.refuse(StatusMapper.refused(
                     ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR, "the node failed at this batch"));

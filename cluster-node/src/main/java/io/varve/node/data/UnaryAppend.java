@@ -7,6 +7,7 @@ import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.varve.kafka.port.AppendOptions;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.AppendResponse;
@@ -102,7 +103,7 @@ final class UnaryAppend {
         int number = partition.id().partition();
         int size = batch.remaining();
         ByteBuf bytes = allocator.directBuffer(size, size).writeBytes(batch);
-        Error refusal = intake.check(partition, bytes);
+        Error refusal = intake.admit(partition, bytes, AppendOptions.DEFAULT);
         if (refusal != null) {
             bytes.release();
             throw ErrorReasons.toStatus(refusal);

@@ -22,7 +22,7 @@ public interface Records extends KafkaConnection.Room {
      *
      * @param refused hears why it did not come to its partition
      */
-    void append(ProduceBatch batch, AppendCompletion completion, Consumer<Error> refused);
+    void append(ProduceBatch batch, AppendOptions options, AppendCompletion completion, Consumer<Error> refused);
 
     /** How long producers should wait before they send more: the disk fills. */
     int throttleMillis();

@@ -6,6 +6,7 @@ import static org.apache.kafka.common.record.internal.Records.MAGIC_OFFSET;
 import static org.apache.kafka.common.record.internal.Records.SIZE_OFFSET;
 
 import io.netty.buffer.ByteBuf;
+import io.varve.kafka.port.AppendOptions;
 import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.port.Records;
 import io.varve.kafka.records.Topics.Named;
@@ -35,6 +36,12 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** Takes batches to their partitions, and answers when all of a request have their result. *Thread-safe.* */
 public final class Produce implements Handler<ProduceRequestData> {
+    /**
+     * The last version of KafkaJS and of kafka-go's {@code Conn}. Their max timestamp can be plausible and still too low: KafkaJS considers only the
+     * records that the application gave a timestamp, and kafka-go takes that of the last record.
+     */
+    private static final short LAST_LEGACY_VERSION = 7;
+
     private final Records records;
     private final Topics topics;
 
@@ -136,6 +143,7 @@ public final class Produce implements Handler<ProduceRequestData> {
             quotaMillis = call.permissions().produced(size);
             records.append(
                     new ProduceBatch(0, topic, result.index(), Append.ANY_EPOCH, acks, timeoutMs, copy),
+                    new AppendOptions(call.version() <= LAST_LEGACY_VERSION),
                     done -> {
                         complete(topic, result, done);
                         oneDone();

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.kafka.port;
+
+/**
+ * How a batch is treated because of what is known about its client. <i>Immutable.</i>
+ *
+ * @param verifiesMaxTimestamp whether a max timestamp that is not close to the node's clock is computed from the records, even if it is plausible
+ */
+public record AppendOptions(boolean verifiesMaxTimestamp) {
+    public static final AppendOptions DEFAULT = new AppendOptions(false);
+}
