@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka;
 
+import io.varve.kafka.cluster.AutoTopicCreator;
 import io.varve.kafka.cluster.DescribeCluster;
 import io.varve.kafka.cluster.DescribeLogDirs;
 import io.varve.kafka.cluster.DescribeQuorum;
@@ -68,9 +69,10 @@ public final class KafkaListener implements AutoCloseable {
             boolean mustLogIn,
             int maxBatchBytes,
             KafkaNode node,
+            AutoTopicCreator creator,
             Traffic traffic)
             throws IOException {
-        Apis apis = apis(node, name);
+        Apis apis = apis(node, name, creator);
         KafkaConnection.Door door = new KafkaConnection.Door(
                 node.entrance(), name, node::topicName, socket.certificate() != null, mustLogIn);
         int frameBytesMax = (int)
@@ -83,7 +85,7 @@ public final class KafkaListener implements AutoCloseable {
     }
 
     /** Every key that works in all of its versions; `docs/kafka.md` tells people. */
-    private static Apis apis(KafkaNode node, String listener) {
+    private static Apis apis(KafkaNode node, String listener, AutoTopicCreator creator) {
         Apis apis = new Apis();
         new Members(node).serve(apis);
         new Positions(node).serve(apis);
@@ -91,7 +93,7 @@ public final class KafkaListener implements AutoCloseable {
         administration(apis, node, listener);
         KafkaConnection.serveLogin(apis);
         return apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis))
-                .serve(ApiKeys.METADATA, 0, 13, new Metadata(node, listener))
+                .serve(ApiKeys.METADATA, 0, 13, new Metadata(node, listener, creator))
                 // Older versions are told, and refused: one client sends everything uncompressed otherwise.
                 .serve(ApiKeys.PRODUCE, 0, 13, new Produce(node))
                 .serve(ApiKeys.FETCH, 4, 17, new Fetch(node))

@@ -2,6 +2,7 @@
 package io.varve.node.bootstrap;
 
 import io.varve.kafka.KafkaListener;
+import io.varve.kafka.cluster.AutoTopicCreator;
 import io.varve.kafka.wire.Traffic;
 import io.varve.node.api.CallObserver;
 import io.varve.node.api.ClientListener;
@@ -70,8 +71,9 @@ final class ListenersStep implements NodeStep {
     public void start() throws StartFailure {
         ServerFactory factory = new ServerFactory(
                 threads.network(), ServerSettings.forBatchesUpTo(config.memory().maxBatchBytes()), threads.calls());
+        AutoTopicCreator creator = new AutoTopicCreator(
+                config.cluster().autoCreateTopics(), config.quorum().voters().size());
         for (ListenerConfig listener : addresses.listeners()) {
-
             String setting = "listeners." + listener.name();
             try {
                 ListenerSocket socket = new ListenerSocket(
@@ -90,6 +92,7 @@ final class ListenersStep implements NodeStep {
                                         listener.mustLogIn(),
                                         config.memory().maxBatchBytes(),
                                         services.kafka(),
+                                        creator,
                                         new KafkaTraffic(observer)));
                         });
             } catch (IOException e) {

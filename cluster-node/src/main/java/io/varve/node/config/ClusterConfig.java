@@ -11,6 +11,7 @@ import java.util.Map;
  * @param quorum which nodes keep its metadata
  * @param membership how it knows that nodes live
  * @param topicDefaults configs of topics that are created without them
+ * @param autoCreateTopics whether a Metadata request of a Kafka client creates the missing topics that it names
  * @param groups what groups of consumers are allowed, and how long they are kept
  */
 public record ClusterConfig(
@@ -18,6 +19,7 @@ public record ClusterConfig(
         QuorumConfig quorum,
         MembershipConfig membership,
         Map<String, String> topicDefaults,
+        boolean autoCreateTopics,
         GroupSettings groups) {
 
     public ClusterConfig {

@@ -200,7 +200,13 @@ public final class ConfigReader {
                         .formatted(setting.name(), topicDefaults.problem(name, setting.text()), setting.origin()));
             }
         });
-        return new ClusterConfig(values.take(SettingKeys.CLUSTER_ID), quorum, membership, defaults, groups(values));
+        return new ClusterConfig(
+                values.take(SettingKeys.CLUSTER_ID),
+                quorum,
+                membership,
+                defaults,
+                values.take(SettingKeys.AUTO_CREATE_TOPICS),
+                groups(values));
     }
 
     private static GroupSettings groups(SettingValues values) {

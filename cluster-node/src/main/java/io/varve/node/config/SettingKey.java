@@ -2,6 +2,7 @@
 package io.varve.node.config;
 
 import io.varve.proto.Quantities;
+import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
@@ -27,6 +28,19 @@ record SettingKey<T>(
     static SettingKey<Integer> whole(String name, int fallback, int min, int max, String unit, String reader) {
         return new SettingKey<>(
                 name, t -> Math.toIntExact(number(t, min, max)), fallback, false, unit, min + " to " + max, reader);
+    }
+
+    static SettingKey<Boolean> flag(String name, boolean fallback, String reader) {
+        return new SettingKey<>(name, SettingKey::isTrue, fallback, false, "", "true, false", reader);
+    }
+
+    /** Reads a boolean in any of the spellings that YAML has for it. */
+    static boolean isTrue(String text) {
+        return switch (text.strip().toLowerCase(Locale.ROOT)) {
+            case "true", "on", "yes" -> true;
+            case "false", "off", "no" -> false;
+            default -> throw new IllegalArgumentException("must be true or false, but is '" + text + "'");
+        };
     }
 
     static SettingKey<Integer> millis(String name, int fallback, int min, int max, String reader) {

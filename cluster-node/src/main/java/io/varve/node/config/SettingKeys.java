@@ -163,6 +163,11 @@ final class SettingKeys {
     static final SettingKey<Integer> SESSION =
             millis("session.timeout.ms", 3000, 100, 600_000, "whoever sees nodes fenced that were only slow");
 
+    static final SettingKey<Boolean> AUTO_CREATE_TOPICS = SettingKey.flag(
+            "auto.create.topics.enable",
+            false,
+            "Kafka clients that expect a missing topic to be created when they ask for it");
+
     static final SettingKey<Integer> GROUP_SESSION = millis(
             "group.consumer.session.timeout.ms",
             15_000,
@@ -219,6 +224,7 @@ final class SettingKeys {
             SCRUB_INTERVAL,
             HEARTBEAT,
             SESSION,
+            AUTO_CREATE_TOPICS,
             GROUP_SESSION,
             GROUP_HEARTBEAT,
             GROUP_MEMBERS,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.cluster;
 
+import io.varve.group.GroupCoordinator;
 import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
@@ -13,8 +14,14 @@ import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
@@ -25,21 +32,70 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopi
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes, topics, and who leads what. Topics are never made by asking for them. */
+/** Describes nodes, topics and leaders. With {@code auto.create.topics.enable}, it first creates the missing topics that a request names. */
 public final class Metadata implements Handler<MetadataRequestData> {
     private static final int NOBODY = -1;
 
+    /** Later responses of the connection wait behind this one, so a slow creation is reported as LEADER_NOT_AVAILABLE. */
+    private static final long CREATION_WAIT_SECONDS = 3;
+
     private final KafkaNode node;
+    private final AutoTopicCreator creator;
     private final String listener;
 
     /** @param listener whose addresses are told */
-    public Metadata(KafkaNode node, String listener) {
+    public Metadata(KafkaNode node, String listener, AutoTopicCreator creator) {
         this.node = node;
+        this.creator = creator;
         this.listener = listener;
     }
 
     @Override
     public void handle(Call call, MetadataRequestData request) {
+        Map<String, CompletableFuture<Errors>> created = createMissing(call, request);
+        if (created.isEmpty()) {
+            call.answer(describe(call, request, created));
+            return;
+        }
+        call.answer(CompletableFuture.allOf(created.values().toArray(CompletableFuture[]::new))
+                .completeOnTimeout(null, CREATION_WAIT_SECONDS, TimeUnit.SECONDS)
+                .thenApplyAsync(none -> describe(call, request, created), call.connection()::execute));
+    }
+
+    /** As in Kafka, the client needs DESCRIBE on the topic, and CREATE on the topic or on the cluster. */
+    private Map<String, CompletableFuture<Errors>> createMissing(Call call, MetadataRequestData request) {
+        if (!creator.isEnabled() || !request.allowAutoTopicCreation() || request.topics() == null) {
+            return Map.of();
+        }
+        MetadataImage image = node.image().get();
+        Map<String, CompletableFuture<Errors>> outcomes = new HashMap<>();
+        Set<String> allowed = new LinkedHashSet<>();
+        for (MetadataRequestTopic asked : request.topics()) {
+            String name = asked.name();
+            if (name == null
+                    || !asked.topicId().equals(Uuid.ZERO_UUID)
+                    || image.topic(name).isPresent()
+                    || TopicNames.problem(name, true).isPresent()
+                    || !sees(call, name)) {
+                continue;
+            }
+            if (!call.permissions().may(Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, name)) {
+                outcomes.put(name, CompletableFuture.completedFuture(Errors.TOPIC_AUTHORIZATION_FAILED));
+            } else if (name.equals(GroupCoordinator.TOPIC)) {
+                outcomes.put(name, node.groupsReady().get().handle((none, failure) -> Errors.LEADER_NOT_AVAILABLE));
+            } else {
+                allowed.add(name);
+            }
+        }
+        if (!allowed.isEmpty()) {
+            outcomes.putAll(creator.create(
+                    allowed, image.brokers().size(), node.administration().by(call.permissions())::createTopics));
+        }
+        return outcomes;
+    }
+
+    private MetadataResponseData describe(
+            Call call, MetadataRequestData request, Map<String, CompletableFuture<Errors>> created) {
         MetadataImage image = node.image().get();
         Brokers brokers = Brokers.of(image, listener);
         MetadataResponseData answer = new MetadataResponseData()
@@ -59,7 +115,7 @@ public final class Metadata implements Handler<MetadataRequestData> {
                     .sorted(Comparator.comparing(TopicImage::name))
                     .forEach(topic -> answer.topics().add(topic(topic, brokers, call.version())));
         } else {
-            asked.stream().distinct().forEach(one -> answer.topics().add(topic(call, image, one, brokers)));
+            asked.stream().distinct().forEach(one -> answer.topics().add(topic(call, image, one, brokers, created)));
         }
         if (request.includeTopicAuthorizedOperations()) {
             answer.topics().stream()
@@ -69,7 +125,7 @@ public final class Metadata implements Handler<MetadataRequestData> {
         if (request.includeClusterAuthorizedOperations()) {
             answer.setClusterAuthorizedOperations(Rights.ofCluster(call));
         }
-        call.answer(answer);
+        return answer;
     }
 
     private static boolean sees(Call call, String topic) {
@@ -84,7 +140,11 @@ public final class Metadata implements Handler<MetadataRequestData> {
     }
 
     private static MetadataResponseTopic topic(
-            Call call, MetadataImage image, MetadataRequestTopic asked, Brokers brokers) {
+            Call call,
+            MetadataImage image,
+            MetadataRequestTopic asked,
+            Brokers brokers,
+            Map<String, CompletableFuture<Errors>> created) {
         short version = call.version();
         String name = asked.name() == null ? "" : asked.name();
         boolean byId = !asked.topicId().equals(Uuid.ZERO_UUID); // Java's clients send an empty name with it
@@ -104,6 +164,10 @@ public final class Metadata implements Handler<MetadataRequestData> {
                 : TopicNames.problem(name, true).isPresent()
                         ? Errors.INVALID_TOPIC_EXCEPTION
                         : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+        CompletableFuture<Errors> creation = byId ? null : created.get(name);
+        if (creation != null) {
+            why = creation.getNow(Errors.LEADER_NOT_AVAILABLE);
+        }
         return new MetadataResponseTopic()
                 .setErrorCode(why.code())
                 .setName(byId && version >= 12 ? null : name)

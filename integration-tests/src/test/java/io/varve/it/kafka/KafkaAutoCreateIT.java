@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.it.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.client.Credentials;
+import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.SecurityMessages;
+import io.varve.it.process.Ports;
+import io.varve.it.process.RunningNode;
+import io.varve.proto.v1.AccessMode;
+import io.varve.proto.v1.AccessRule;
+import io.varve.proto.v1.ChangeRulesRequest;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A node with {@code auto.create.topics.enable}. */
+@Timeout(120)
+class KafkaAutoCreateIT {
+    private static final int PORT = Ports.run(1);
+    private static final int NEWEST = 13;
+
+    @RegisterExtension
+    private static final RunningNode NODE =
+            new RunningNode(files -> files.withKafka(PORT).with("auto.create.topics.enable", true));
+
+    @Test
+    void shouldLetAProducerWriteToATopicThatDidNotExist() throws Exception {
+        try (var producer = new KafkaProducer<>(
+                Map.<String, Object>of("bootstrap.servers", "127.0.0.1:" + PORT),
+                new StringSerializer(),
+                new StringSerializer())) {
+            assertThat(producer.send(new ProducerRecord<>("orders-dlt", "poison"))
+                            .get()
+                            .offset())
+                    .isZero();
+        }
+    }
+
+    /** Versions before 4 cannot say whether they allow it, and do. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3, 4, NEWEST})
+    void shouldCreateATopicForEveryVersionOfMetadata(int version) {
+        assertThat(finalError(version, "version-" + version)).isEqualTo(Errors.NONE);
+    }
+
+    @Test
+    void shouldCreateNothingForAClientThatForbidsIt() throws IOException {
+        assertThat(error(NEWEST, "unwanted", false)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"two words", "__varve_own", "__transaction_state"})
+    void shouldRefuseInvalidAndReservedNames(String name) {
+        assertThat(finalError(NEWEST, name)).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
+    }
+
+    @Test
+    void shouldCreateTheOffsetsTopicWithItsOwnLayout() {
+        assertThat(finalError(NEWEST, "__consumer_offsets")).isEqualTo(Errors.NONE);
+        assertThat(NODE.client()
+                        .admin()
+                        .describeTopic("__consumer_offsets")
+                        .join()
+                        .partitions())
+                .hasSizeGreaterThan(1);
+    }
+
+    @Test
+    void shouldRequireDescribeAndCreateOnTheTopicOrCreateOnTheCluster() throws IOException {
+        try (VarveClient owner = owner()) {
+            SecurityMessages security = AdminMessages.of(owner).securityMessages();
+            allow(security, Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, "granted", "hidden");
+            allow(security, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC, "granted", "write-only");
+            security.setMode(AccessMode.ACCESS_MODE_ENFORCE).join();
+            try {
+                assertThat(finalError(NEWEST, "granted")).isEqualTo(Errors.NONE);
+                assertThat(finalError(NEWEST, "write-only")).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
+                assertThat(finalError(NEWEST, "hidden")).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
+
+                allow(security, Operation.OPERATION_CREATE, Resource.RESOURCE_CLUSTER, "kafka-cluster");
+                assertThat(finalError(NEWEST, "write-only")).isEqualTo(Errors.NONE);
+            } finally {
+                security.setMode(AccessMode.ACCESS_MODE_OFF).join();
+            }
+        }
+        assertThat(error(NEWEST, "hidden", false)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+    }
+
+    private static VarveClient owner() throws IOException {
+        String token = Files.readAllLines(NODE.files().dataDirectory().resolve("owner")).stream()
+                .filter(line -> line.startsWith("token="))
+                .findFirst()
+                .orElseThrow()
+                .substring("token=".length());
+        return VarveClient.builder()
+                .bootstrap(NODE.files().bootstrap())
+                .credentials(Credentials.owner(token))
+                .build();
+    }
+
+    private static void allow(SecurityMessages security, Operation operation, Resource resource, String... names) {
+        security.changeRules(ChangeRulesRequest.newBuilder()
+                        .addAllAdded(Stream.of(names)
+                                .map(name -> AccessRule.newBuilder()
+                                        .setPrincipal("User:ANONYMOUS")
+                                        .setOperation(operation)
+                                        .setResource(resource)
+                                        .setName(name)
+                                        .setAllows(true)
+                                        .build())
+                                .toList())
+                        .build())
+                .join();
+    }
+
+    /** Repeats the request after LEADER_NOT_AVAILABLE, as clients do. */
+    private static Errors finalError(int version, String topic) {
+        return Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> error(version, topic, true), error -> error != Errors.LEADER_NOT_AVAILABLE);
+    }
+
+    private static Errors error(int version, String topic, boolean allowCreation) throws IOException {
+        MetadataRequestData request = new MetadataRequestData()
+                .setTopics(List.of(new MetadataRequestTopic().setName(topic)))
+                .setAllowAutoTopicCreation(allowCreation);
+        try (KafkaConversation conversation = new KafkaConversation(PORT)) {
+            var response = (MetadataResponseData)
+                    conversation.ask((short) version, request).data();
+            return Errors.forCode(response.topics().find(topic).errorCode());
+        }
+    }
+}
