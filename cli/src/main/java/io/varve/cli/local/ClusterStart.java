@@ -52,7 +52,9 @@ final class ClusterStart {
             Path config = local.config(node.id());
             if (!Files.exists(config)) {
                 Files.writeString(
-                        config, NodeFile.text(node, local.data(node.id()), state.voters()) + security.settings());
+                        config,
+                        NodeFile.text(node, local.data(node.id()), state.voters(), createsTopics())
+                                + security.settings());
             }
             state = state.with(LocalNode.stopped(node.id(), node.portBase()));
         }
@@ -75,6 +77,12 @@ final class ClusterStart {
             progress.clear();
         }
         return state;
+    }
+
+    /** A new cluster creates topics on demand. A node that joins later behaves as the first node does, so that all nodes agree. */
+    private boolean createsTopics() throws IOException {
+        Path first = local.config(state.nodes().get(0).id());
+        return !Files.exists(first) || NodeFile.createsTopics(first);
     }
 
     /** What a node can do without is no reason to refuse it. */

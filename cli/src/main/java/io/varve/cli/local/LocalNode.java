@@ -6,6 +6,7 @@ import io.varve.cli.ProcessStat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * A node that was started here, as remembered in {@code local.json}. Immutable.
@@ -39,6 +40,14 @@ record LocalNode(
             // A process of somebody else's, or a directory that was deleted under it: nothing speaks against it.
             return true;
         }
+    }
+
+    /** The address for Kafka clients. Empty unless the node's process listens there: another program may hold the port, such as Kafka itself. */
+    Optional<String> kafkaAddress() {
+        return addresses().kafkaPort().stream()
+                .filter(port -> isAlive() && PortOwner.isListening(pid, port))
+                .mapToObj(port -> "localhost:" + port)
+                .findFirst();
     }
 
     boolean isAlive() {

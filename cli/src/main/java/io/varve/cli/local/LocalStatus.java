@@ -44,7 +44,7 @@ final class LocalStatus implements Callable<Integer> {
                     new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(Map.of("nodes", all)));
             return ExitStatus.OK.code();
         }
-        Table table = new Table(">NODE", "STATE", ">PID", "PUBLIC", "PEER", "RAFT", "HTTP", "DIRECTORY");
+        Table table = new Table(">NODE", "STATE", ">PID", "PUBLIC", "PEER", "RAFT", "HTTP", "DIRECTORY", "KAFKA");
         for (LocalNode node : nodes) {
             Map<String, String> addresses = node.addresses().all();
             table.row(
@@ -55,7 +55,8 @@ final class LocalStatus implements Callable<Integer> {
                     String.valueOf(addresses.get("peer")),
                     String.valueOf(addresses.get("raft")),
                     String.valueOf(addresses.get("http")),
-                    local.nodeDirectory(node.id()));
+                    local.nodeDirectory(node.id()),
+                    node.kafkaAddress().orElse("-"));
         }
         console.print(table.render());
         return ExitStatus.OK.code();
@@ -67,7 +68,9 @@ final class LocalStatus implements Callable<Integer> {
         map.put("id", node.id());
         map.put("pid", node.isAlive() ? node.pid() : 0);
         map.put("state", NodeState.of(node, new LocalSecurity(local)).toString());
-        map.put("addresses", node.addresses().all());
+        Map<String, String> addresses = new LinkedHashMap<>(node.addresses().all());
+        node.kafkaAddress().ifPresent(address -> addresses.put("kafka", address));
+        map.put("addresses", addresses);
         map.put("directory", local.nodeDirectory(node.id()).toString());
         map.put("log", local.log(node.id()).toString());
         return map;

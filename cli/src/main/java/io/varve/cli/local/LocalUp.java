@@ -12,6 +12,7 @@ import java.net.ServerSocket;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -99,6 +100,12 @@ final class LocalUp implements Callable<Integer> {
         Profiles profiles = new Profiles(console);
         console.println("console: " + (security.isOn() ? "https" : "http") + "://localhost:"
                 + up.nodes().get(0).addresses().httpPort());
+        List<String> kafka = up.nodes().stream()
+                .flatMap(node -> node.kafkaAddress().stream())
+                .toList();
+        if (!kafka.isEmpty()) {
+            console.println("Kafka clients: bootstrap.servers=" + String.join(",", kafka));
+        }
         String own = security.isOn() ? security.saveProfile(profiles, up.bootstrap()) : "";
         if (security.isOn()) {
             console.println("its login is the profile " + own

@@ -1,17 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.local;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The configuration that a local node is started with. Written once: from then on it is the user's. Stateless. */
 final class NodeFile {
+    private static final Pattern CREATES_TOPICS =
+            Pattern.compile("(?im)^auto\\.create\\.topics\\.enable:\\s*[\"']?(true|on|yes)\\b");
+
     private NodeFile() {}
 
     /** @param voters of the cluster; a node that is alone need not be told */
-    static String text(LocalNode node, Path data, List<LocalNode> voters) {
-
+    static String text(LocalNode node, Path data, List<LocalNode> voters, boolean autoCreateTopics) {
         NodeAddresses addresses = node.addresses();
         String text = """
                 # Written by `varve local up`, which touches it again only when this directory was moved: change what you like.
@@ -24,6 +30,7 @@ final class NodeFile {
                 %speer.bind: 127.0.0.1:%d
                 raft.bind: 127.0.0.1:%d
                 http.bind: 127.0.0.1:%d
+                auto.create.topics.enable: %s
                 """.formatted(
                         node.id(),
                         quoted(data.toString()),
@@ -32,8 +39,16 @@ final class NodeFile {
                         kafka(addresses),
                         addresses.peerPort(),
                         addresses.raftPort(),
-                        addresses.httpPort());
+                        addresses.httpPort(),
+                        autoCreateTopics);
         return voters.equals(List.of(node)) ? text : text + "quorum.voters: [" + voters(voters) + "]\n";
+    }
+
+    /** Whether this file turns the automatic creation of topics on. */
+    static boolean createsTopics(Path file) throws IOException {
+        return CREATES_TOPICS
+                .matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
+                .find();
     }
 
     private static String kafka(NodeAddresses addresses) {

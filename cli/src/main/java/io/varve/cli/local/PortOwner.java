@@ -34,10 +34,7 @@ record PortOwner(long pid, String command) {
 
     /** Empty when nobody listens there, or when it is a process of somebody else that we may not look into. */
     static Optional<PortOwner> of(int port) {
-        Set<String> sockets = new HashSet<>();
-        for (String table : List.of("net/tcp", "net/tcp6")) {
-            collectListening(PROC.resolve(table), port, sockets);
-        }
+        Set<String> sockets = listeningSockets(port);
         if (sockets.isEmpty()) {
             return Optional.empty();
         }
@@ -52,6 +49,18 @@ record PortOwner(long pid, String command) {
             return Optional.empty();
         }
         return Optional.empty();
+    }
+
+    static boolean isListening(long pid, int port) {
+        return holdsOneOf(PROC.resolve(String.valueOf(pid)), listeningSockets(port));
+    }
+
+    private static Set<String> listeningSockets(int port) {
+        Set<String> sockets = new HashSet<>();
+        for (String table : List.of("net/tcp", "net/tcp6")) {
+            collectListening(PROC.resolve(table), port, sockets);
+        }
+        return sockets;
     }
 
     String name() {
@@ -86,7 +95,7 @@ record PortOwner(long pid, String command) {
     private static boolean holdsOneOf(Path process, Set<String> sockets) {
         try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(process.resolve("fd"))) {
             for (Path descriptor : descriptors) {
-                if (sockets.contains(Files.readSymbolicLink(descriptor).toString())) {
+                if (sockets.contains(targetOf(descriptor))) {
                     return true;
                 }
             }
@@ -94,6 +103,15 @@ record PortOwner(long pid, String command) {
             // Not ours to look into, or just gone.
         }
         return false;
+    }
+
+    /** Empty for a descriptor that the process has closed since it was listed. */
+    private static String targetOf(Path descriptor) {
+        try {
+            return Files.readSymbolicLink(descriptor).toString();
+        } catch (IOException e) {
+            return "";
+        }
     }
 
     /** Program and arguments, without the many options of a Java process. */

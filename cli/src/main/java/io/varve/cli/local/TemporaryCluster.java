@@ -110,7 +110,8 @@ public final class TemporaryCluster implements AutoCloseable {
         for (LocalNode node : state.nodes()) {
             local.create(node.id());
             Files.writeString(
-                    local.config(node.id()), NodeFile.text(node, local.data(node.id()), state.voters()) + settings);
+                    local.config(node.id()),
+                    NodeFile.text(node, local.data(node.id()), state.voters(), false) + settings);
         }
         ClusterStart start = new ClusterStart(state, local, launcher, console);
         state = start.run(timeout);

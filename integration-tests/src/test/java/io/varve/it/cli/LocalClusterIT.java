@@ -11,6 +11,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,7 +31,9 @@ class LocalClusterIT {
     void shouldShowThatANodeIsGoneAndBringBackThatNodeOnly() throws IOException, InterruptedException {
         Varve varve = Varve.in(directory);
         try {
-            varve.ok("local", "up", "--port-base", String.valueOf(Ports.run(PORTS)));
+            String started =
+                    new String(varve.ok("local", "up", "--port-base", String.valueOf(Ports.run(PORTS))), UTF_8);
+            assertKafkaClientsCanStartAtOnce(varve, started);
             varve.ok("topic", "create", "orders", "-p", "3");
             assertThat(json(varve, "broker", "list", "-o", "json").get("nodes")).hasSize(3);
             assertThat(json(varve, "quorum", "status", "-o", "json").get("members"))
@@ -68,6 +73,20 @@ class LocalClusterIT {
         } finally {
             varve.run("local", "down", "--wipe", "-y");
         }
+    }
+
+    /** The addresses are printed, and a missing topic is created on demand with three replicas. */
+    private static void assertKafkaClientsCanStartAtOnce(Varve varve, String started) throws IOException {
+        List<String> kafka = json(varve, "local", "status", "-o", "json").findValuesAsText("kafka");
+        assertThat(started).contains("bootstrap.servers=" + String.join(",", kafka));
+        assertThat(new String(varve.ok("local", "status"), UTF_8)).contains(kafka);
+        try (var producer = new KafkaProducer<>(
+                Map.<String, Object>of("bootstrap.servers", String.join(",", kafka)),
+                new StringSerializer(),
+                new StringSerializer())) {
+            assertThat(producer.partitionsFor("on-demand").get(0).replicas()).hasSize(3);
+        }
+        varve.ok("topic", "delete", "on-demand", "-y");
     }
 
     /** The controller takes a moment to notice, all the more on a busy machine. */
