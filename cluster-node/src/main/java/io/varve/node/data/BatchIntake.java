@@ -3,6 +3,7 @@ package io.varve.node.data;
 
 import io.netty.buffer.ByteBuf;
 import io.varve.kafka.port.AppendOptions;
+import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchCheck;
@@ -26,9 +27,6 @@ import org.jspecify.annotations.Nullable;
  * damaged batches never take a turn of it. Order is kept, since one event loop posts everything that a stream brings. *Thread-safe.*
  */
 final class BatchIntake {
-    /** Topics of the cluster itself. */
-    static final String INTERNAL_PREFIX = "__";
-
     private final PartitionLookup lookup;
     private final AppendGate gate;
     private final DataLimits limits;
@@ -80,7 +78,7 @@ final class BatchIntake {
     /** Returns why the batch must not be appended, or null after normalizing its header in place. Borrows the bytes. */
     @Nullable
     Error admit(Partition partition, ByteBuf bytes, AppendOptions options) {
-        if (partition.name().startsWith(INTERNAL_PREFIX)) {
+        if (isOfReservedTopic(partition.name())) {
             return StatusMapper.refused(
                     ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
                     "partition " + partition.name() + " belongs to the cluster itself, which alone writes to it");
@@ -104,6 +102,11 @@ final class BatchIntake {
                     ErrorReason.ERROR_REASON_INVALID_RECORD,
                     "partition " + partition.name() + ": the records cannot be read: " + e.getMessage());
         }
+    }
+
+    /** Allocates nothing for a name without the prefix that all reserved names have. */
+    private static boolean isOfReservedTopic(String partition) {
+        return partition.startsWith("__") && TopicNames.isReserved(partition.substring(0, partition.lastIndexOf('-')));
     }
 
     private long timeoutNanos(int timeoutMs) {

@@ -2,6 +2,7 @@
 package io.varve.node.data;
 
 import io.grpc.Deadline;
+import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.DeleteRecordsRequest;
 import io.varve.proto.v1.DeleteRecordsResponse;
@@ -110,7 +111,7 @@ public final class RecordDeletions {
         if (partition == null) {
             return CompletableFuture.completedFuture(failed(one, lookup.whyMissing(topic.id(), one.getPartition())));
         }
-        if (topic.name().startsWith(BatchIntake.INTERNAL_PREFIX)) {
+        if (TopicNames.isReserved(topic.name())) {
             return CompletableFuture.completedFuture(failed(
                     one,
                     StatusMapper.refused(
