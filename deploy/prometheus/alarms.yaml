@@ -1,21 +1,27 @@
-# Alarms for Prometheus: name this file under rule_files, and scrape /metrics of all nodes as one job. What to do about
-# each is in docs/operations.md. Thresholds are where to begin; "for" keeps a restart of one node from waking anybody.
+# Alerting rules for Prometheus. List this file under rule_files; docs/operations.md says what to do about each alert.
+# Each cluster is evaluated on its own. The targets of one cluster must agree in the labels job, cluster and namespace
+# (the last two may be absent), and those of two clusters must differ in one of them.
+# The thresholds are starting points. The "for" durations keep the restart of one node from firing an alert.
 groups:
   - name: varve
     rules:
       # Somebody waits now.
       - alert: VarvePartitionsOffline
-        expr: sum(varve_partitions_offline) > 0
+        expr: sum by (job, cluster, namespace) (varve_partitions_offline) > 0
         for: 30s
         labels: {severity: page}
         annotations: {summary: "{{ $value }} partitions have no leader"}
       - alert: VarvePartitionsUnderMinIsr
-        expr: sum(varve_partitions_under_min_isr) > 0
+        expr: sum by (job, cluster, namespace) (varve_partitions_under_min_isr) > 0
         for: 30s
         labels: {severity: page}
         annotations: {summary: "{{ $value }} partitions take no records with acks=all"}
       - alert: VarveNoController
-        expr: (sum(varve_controller_active) or vector(0)) != 1
+        # The second line covers a cluster whose nodes are all down, and the third a Prometheus that knows no node at all.
+        expr: >-
+          (sum by (job, cluster, namespace) (varve_controller_active)
+          or 0 * count by (job, cluster, namespace) (max_over_time(varve_node_info[1d]))
+          or 0 * absent_over_time(varve_node_info[1d])) != 1
         for: 30s
         labels: {severity: page}
         annotations: {summary: "{{ $value }} nodes are the active controller, it should be one"}
@@ -36,23 +42,23 @@ groups:
         annotations: {summary: "{{ $labels.instance }} refuses appends"}
       # Nobody waits yet.
       - alert: VarvePartitionsUnderReplicated
-        expr: sum(varve_partitions_under_replicated) > 0
+        expr: sum by (job, cluster, namespace) (varve_partitions_under_replicated) > 0
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $value }} partitions have fewer copies in sync than they should"}
       - alert: VarveNodeSilent
         # Whatever the job is called.
-        expr: up == 0 and on (job) max_over_time(varve_node_info[1d])
+        expr: up == 0 and on (job, cluster, namespace) max_over_time(varve_node_info[1d])
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} does not answer Prometheus"}
       - alert: VarveGroupBehind
-        expr: max by (group) (varve_group_lag_seconds) > 600
+        expr: max by (job, cluster, namespace, group) (varve_group_lag_seconds) > 600
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "a record has waited {{ $value }} s for group {{ $labels.group }}"}
       - alert: VarveFollowerBehind
-        expr: max by (follower) (varve_partition_follower_lag_seconds) > 60
+        expr: max by (job, cluster, namespace, follower) (varve_partition_follower_lag_seconds) > 60
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "node {{ $labels.follower }} had everything {{ $value }} s ago"}
@@ -72,17 +78,17 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "the disk of {{ $labels.instance }} is nearly full"}
       - alert: VarveProduceSlow
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(varve_produce_duration_seconds_bucket[5m]))) > 1
+        expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_produce_duration_seconds_bucket[5m]))) > 1
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "one batch in a hundred takes {{ $value }} s on {{ $labels.instance }}"}
       - alert: VarveFetchSlow
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(varve_fetch_duration_seconds_bucket[5m]))) > 1
+        expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_fetch_duration_seconds_bucket[5m]))) > 1
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "one read in a hundred takes {{ $value }} s on {{ $labels.instance }}"}
       - alert: VarveDiskSlow
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(varve_flush_duration_seconds_bucket[5m]))) > 0.5
+        expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_flush_duration_seconds_bucket[5m]))) > 0.5
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "one flush in a hundred takes {{ $value }} s on {{ $labels.instance }}"}

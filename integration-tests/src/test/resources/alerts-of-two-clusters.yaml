@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: Apache-2.0
+# Input for promtool test rules. AlertRulesIT replaces LABEL with each label that may tell clusters apart.
+rule_files: [alarms.yaml]
+tests:
+  - name: two healthy clusters fire no alert
+    interval: 1m
+    input_series:
+      - {series: 'varve_node_info{LABEL="a", instance="1"}', values: 1x10}
+      - {series: 'varve_node_info{LABEL="b", instance="2"}', values: 1x10}
+      - {series: 'varve_controller_active{LABEL="a", instance="1"}', values: 1x10}
+      - {series: 'varve_controller_active{LABEL="b", instance="2"}', values: 1x10}
+      - {series: 'up{LABEL="not-varve", instance="3"}', values: 0x10}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+  - name: a healthy cluster does not hide one that has no controller or no node
+    interval: 1m
+    input_series:
+      - {series: 'varve_node_info{LABEL="a", instance="1"}', values: 1x10}
+      - {series: 'varve_node_info{LABEL="b", instance="2"}', values: 1x10}
+      - {series: 'varve_node_info{LABEL="c", instance="3"}', values: 1 stale}
+      - {series: 'varve_controller_active{LABEL="a", instance="1"}', values: 1x10}
+      - {series: 'varve_controller_active{LABEL="b", instance="2"}', values: 0x10}
+      - {series: 'varve_controller_active{LABEL="c", instance="3"}', values: 1 stale}
+    promql_expr_test:
+      - expr: count by (alertname, LABEL) (ALERTS)
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="VarveNoController", LABEL="b"}', value: 1}
+          - {labels: '{alertname="VarveNoController", LABEL="c"}', value: 1}
+  - name: a Prometheus that knows no node reports no controller
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS)
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="VarveNoController"}', value: 1}]
+  - name: every alert that aggregates names its cluster
+    interval: 1m
+    input_series:
+      - {series: 'varve_node_info{LABEL="a", instance="1"}', values: 1x10}
+      - {series: 'varve_controller_active{LABEL="a", instance="1"}', values: 1x10}
+      - {series: 'varve_partitions_offline{LABEL="a", instance="1"}', values: 1x10}
+      - {series: 'varve_partitions_under_min_isr{LABEL="a", instance="1"}', values: 1x10}
+      - {series: 'varve_partitions_under_replicated{LABEL="a", instance="1"}', values: 1x10}
+      - {series: 'varve_group_lag_seconds{LABEL="a", instance="1", group="g"}', values: 900x10}
+      - {series: 'varve_partition_follower_lag_seconds{LABEL="a", instance="1", follower="2"}', values: 900x10}
+      - {series: 'varve_produce_duration_seconds_bucket{LABEL="a", instance="1", le="5"}', values: 0+1x10}
+      - {series: 'varve_produce_duration_seconds_bucket{LABEL="a", instance="1", le="+Inf"}', values: 0+1x10}
+      - {series: 'varve_fetch_duration_seconds_bucket{LABEL="a", instance="1", le="5"}', values: 0+1x10}
+      - {series: 'varve_fetch_duration_seconds_bucket{LABEL="a", instance="1", le="+Inf"}', values: 0+1x10}
+      - {series: 'varve_flush_duration_seconds_bucket{LABEL="a", instance="1", le="5"}', values: 0+1x10}
+      - {series: 'varve_flush_duration_seconds_bucket{LABEL="a", instance="1", le="+Inf"}', values: 0+1x10}
+    promql_expr_test:
+      - expr: count by (LABEL) (ALERTS)
+        eval_time: 10m
+        exp_samples: [{labels: '{LABEL="a"}', value: 8}]
