@@ -9,6 +9,7 @@ import com.github.luben.zstd.Zstd;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -59,10 +60,13 @@ class DecompressionLimitTest {
         frame[5] = (byte) 0xff;
         frame[6] = (byte) 0xff;
 
+        ThrowingCallable decompress =
+                () -> Compression.decompress(BatchCodec.ZSTD, ByteBuffer.wrap(frame), 0, frame.length, 10_000);
+
+        // The first call loads classes, and how much that allocates depends on the Java release.
+        assertThatThrownBy(decompress).isInstanceOf(InvalidBatchException.class);
         long before = Allocations.ofThisThread();
-        assertThatThrownBy(
-                        () -> Compression.decompress(BatchCodec.ZSTD, ByteBuffer.wrap(frame), 0, frame.length, 10_000))
-                .isInstanceOf(InvalidBatchException.class);
+        assertThatThrownBy(decompress).isInstanceOf(InvalidBatchException.class);
         assertThat(Allocations.ofThisThread() - before).isLessThan(40_000);
     }
 

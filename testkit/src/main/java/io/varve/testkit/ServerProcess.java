@@ -38,6 +38,8 @@ final class ServerProcess {
             "-Djavax.net.ssl.trustStore=NONE", // else Ratis reads all authorities of the system, for no TLS
             "-Xlog:cds*=off",
             "--add-opens=java.base/java.nio=ALL-UNNAMED",
+            "--enable-native-access=ALL-UNNAMED",
+            "-Dsun.misc.unsafe.memory.access=allow",
             "-Dio.netty.leakDetection.level=disabled",
             "-Dorg.apache.ratis.thirdparty.io.netty.leakDetection.level=disabled");
 

@@ -17,6 +17,8 @@ class AddressesTest {
         ProcessBuilder java = new ProcessBuilder(
                         ProcessHandle.current().info().command().orElse("java"),
                         "-XX:TieredStopAtLevel=1",
+                        "--enable-native-access=ALL-UNNAMED",
+                        "-Dsun.misc.unsafe.memory.access=allow",
                         "-cp",
                         System.getProperty("java.class.path"),
                         BindTwice.class.getName())

@@ -32,6 +32,8 @@ public final class OperatorCommand implements AutoCloseable {
                 "-Xmx128m",
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
+                "--enable-native-access=ALL-UNNAMED",
+                "-Dsun.misc.unsafe.memory.access=allow",
                 MAIN));
         command.addAll(arguments);
         ProcessBuilder builder = new ProcessBuilder(command)
