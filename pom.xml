@@ -85,8 +85,15 @@
     <surefire.version>3.6.1</surefire.version>
     <!-- Processes, not threads: some tests count what is open in all of theirs. Two where tests wait more than they work. -->
     <test.forks>1</test.forks>
+    <!-- The quick tier, as JUnit tag expressions. The profile "slow" selects all other tests. -->
+    <unit.test.tags>!slow</unit.test.tags>
+    <integration.test.tags>quick</integration.test.tags>
+    <!-- The archive, the Debian package and their bill of materials are built where they are tested or asked for. -->
+    <packages.skip>true</packages.skip>
+    <!-- Without these options, Java 24 and later warn about the native code and the use of Unsafe in our libraries. -->
+    <test.jvm.access>--add-opens=java.base/java.nio=ALL-UNNAMED --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</test.jvm.access>
     <!-- Small heaps, for small machines; the leak detector keeps a stack trace for every buffer that is open. -->
-    <test.jvm.args>-Xmx768m -XX:MaxDirectMemorySize=512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=1 -Dvarve.chunk.poison=true --add-opens=java.base/java.nio=ALL-UNNAMED</test.jvm.args>
+    <test.jvm.args>-Xmx768m -XX:MaxDirectMemorySize=512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=1 -Dvarve.chunk.poison=true ${test.jvm.access}</test.jvm.args>
   </properties>
 
   <dependencyManagement>
@@ -597,6 +604,18 @@
             </path>
           </annotationProcessorPaths>
         </configuration>
+        <executions>
+          <execution>
+            <!-- Error Prone and NullAway check the main sources. Tests get the formatter and the rules of the tidy module. -->
+            <id>default-testCompile</id>
+            <configuration>
+              <proc>none</proc>
+              <compilerArgs combine.self="override">
+                <arg>-XDstringConcat=inline</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
@@ -604,6 +623,7 @@
         <configuration>
           <argLine>${test.jvm.args}</argLine>
           <forkCount>${test.forks}</forkCount>
+          <groups>${unit.test.tags}</groups>
           <trimStackTrace>false</trimStackTrace>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
         </configuration>
@@ -668,6 +688,42 @@
 
   <profiles>
     <profile>
+      <!-- ./mvnw verify -Pslow: exactly the tests that ./mvnw verify leaves out. The checks of the sources are not repeated. -->
+      <id>slow</id>
+      <properties>
+        <unit.test.tags>slow</unit.test.tags>
+        <integration.test.tags>!quick</integration.test.tags>
+        <packages.skip>false</packages.skip>
+        <spotless.apply.skip>true</spotless.apply.skip>
+        <enforcer.skip>true</enforcer.skip>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- A test that is named on the command line runs whatever its tier. -->
+      <id>named-unit-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <unit.test.tags>any() | none()</unit.test.tags>
+      </properties>
+    </profile>
+    <profile>
+      <id>named-integration-tests</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <integration.test.tags>any() | none()</integration.test.tags>
+        <packages.skip>false</packages.skip>
+      </properties>
+    </profile>
+    <profile>
       <!-- ./mvnw -Dquickly ...: compile only, without formatter, checks of the code and tests, while iterating. -->
       <id>quickly</id>
       <activation>
@@ -677,6 +733,7 @@
       </activation>
       <properties>
         <skipTests>true</skipTests>
+        <packages.skip>false</packages.skip>
         <spotless.apply.skip>true</spotless.apply.skip>
         <enforcer.skip>true</enforcer.skip>
       </properties>

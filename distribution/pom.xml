@@ -96,6 +96,7 @@
               <goal>makeBom</goal>
             </goals>
             <configuration>
+              <skip>${packages.skip}</skip>
               <outputDirectory>${packages}</outputDirectory>
               <outputName>varve-${project.version}.cdx</outputName>
               <outputFormat>json</outputFormat>
@@ -132,6 +133,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
+              <skip>${packages.skip}</skip>
               <executable>${project.basedir}/src/build/packages</executable>
               <arguments>
                 <argument>${tree}</argument>

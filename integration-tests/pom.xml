@@ -188,6 +188,7 @@
         <configuration>
           <argLine>${test.jvm.args}</argLine>
           <forkCount>${test.forks}</forkCount>
+          <groups>${integration.test.tags}</groups>
           <trimStackTrace>false</trimStackTrace>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
           <!-- The tests start nodes with their own class path: it must be there in full. -->

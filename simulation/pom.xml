@@ -13,7 +13,7 @@
 
   <properties>
     <!-- Thousands of virtual seconds pass in a test: it needs the optimizing compiler, and no stack trace per buffer. -->
-    <test.jvm.args>-Xmx512m -XX:MaxDirectMemorySize=256m -XX:+UseSerialGC -Dvarve.chunk.poison=true --add-opens=java.base/java.nio=ALL-UNNAMED</test.jvm.args>
+    <test.jvm.args>-Xmx512m -XX:MaxDirectMemorySize=256m -XX:+UseSerialGC -Dvarve.chunk.poison=true ${test.jvm.access}</test.jvm.args>
     <varve.simulation.seeds>300</varve.simulation.seeds>
     <varve.simulation.seconds>240</varve.simulation.seconds>
   </properties>

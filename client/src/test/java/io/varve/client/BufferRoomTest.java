@@ -18,6 +18,7 @@ import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -196,6 +197,7 @@ class BufferRoomTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldEndTheWaitOfAThreadThatIsInterruptedAndLeaveItsFlag() throws Exception {
         node.createTopic("t", 1);
         node.onProduce(b -> Fault.DISK_FULL);

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -92,6 +93,7 @@ class GroupCommitsTest extends GroupFixture {
     }
 
     @Test
+    @Tag("slow")
     void shouldNotCommitAgainAfterAPartitionWentToAnother() {
         try (Consumer<String, String> c = consumer().build()) {
             c.subscribe(List.of("t"));

@@ -13,12 +13,14 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A class that is not there when a thread of the client needs it, as with an older library beside the client. */
 @Timeout(50)
+@Tag("slow")
 class IncompleteClassPathTest {
     /** The first is needed by the producer's thread, the second where metadata arrives. */
     @ParameterizedTest

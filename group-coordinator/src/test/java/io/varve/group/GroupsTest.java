@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The sessions of one node's members, in one thread and over a log that takes everything. */
@@ -54,6 +55,7 @@ class GroupsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldLetAStaticMemberTakeThePlaceOfItsDeadProcessAtOnce() {
         Stream first = new Stream();
         MemberSession session = groups.open(Caller.NODE, join("a", "pod-1"), first);

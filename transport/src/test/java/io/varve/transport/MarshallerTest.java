@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -87,6 +88,7 @@ class MarshallerTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldTakeGarbageWithNothingButACleanStatus() {
         int refused = 0;
         for (long seed = 0; seed < 5 * SEEDS; seed++) {

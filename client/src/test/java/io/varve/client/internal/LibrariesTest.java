@@ -24,6 +24,7 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -62,6 +63,7 @@ class LibrariesTest {
 
     /** As build tools pack an application: its manifest speaks for every package in the jar. */
     @Test
+    @Tag("slow")
     void shouldNotTakeAnApplicationsVersionForThatOfLibrariesPackedWithIt(@TempDir Path directory) throws Exception {
         Path packed = directory.resolve("application.jar");
         List<URL> classPath = new ArrayList<>(List.of(packed.toUri().toURL()));

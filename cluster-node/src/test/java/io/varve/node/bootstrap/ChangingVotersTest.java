@@ -34,12 +34,14 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Votes in the metadata quorum come and go while the nodes run: four nodes in one process, three of which vote. */
 @Timeout(240)
+@Tag("slow")
 class ChangingVotersTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);

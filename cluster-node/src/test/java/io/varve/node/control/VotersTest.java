@@ -50,6 +50,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Over real connections, against a controller that a test plays. */
@@ -154,6 +155,7 @@ class VotersTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldSendSignsOfLifeOnOneStreamAndNoticeItsEndAtOnce() throws Exception {
         listener.add(controller);
 

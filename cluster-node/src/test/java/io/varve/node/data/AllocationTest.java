@@ -14,12 +14,14 @@ import io.varve.transport.ProduceBatch;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a batch costs the node in heap does not depend on how many records are in it. */
 @Timeout(120)
+@Tag("slow")
 class AllocationTest {
     private static final int WARM_UP = 300;
     private static final int MEASURED = 300;

@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -159,6 +160,7 @@ class ConsumeGrpcServiceTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldBoundWhatAClientThatNeverReadsCostsAndThenDisconnectIt() throws Exception {
         DataServer.Setup setup = new DataServer.Setup();
         setup.tailBytes = 0; // what is held is held for readers
@@ -188,6 +190,7 @@ class ConsumeGrpcServiceTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldLetAClientReadForLongerThanItMayStandStill() throws Exception {
         DataServer.Setup setup = new DataServer.Setup();
         setup.clientWindow = 64 << 10;

@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Queue;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -193,6 +194,7 @@ class ProduceGrpcServiceTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldStopReadingWhenTheDiskDoesNotKeepUpAndGoOnWhenItDoes() {
         DataServer.Setup setup = new DataServer.Setup();
         setup.limits = setup.limits.withStreamBytes(1 << 20);
@@ -241,6 +243,7 @@ class ProduceGrpcServiceTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldNotReadAndThenDisconnectAClientThatNeverReadsItsResults() {
         DataServer.Setup setup = new DataServer.Setup();
         setup.clientWindow = 64 << 10;

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class HttpEndpointTest {
@@ -81,6 +82,7 @@ class HttpEndpointTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldGiveUpOnSomebodyWhoDoesNotTakeTheAnswer() throws Exception {
         CompletableFuture<IOException> ended = new CompletableFuture<>();
         endpoint.serve(exchange -> {

@@ -17,12 +17,14 @@ import java.lang.management.ThreadInfo;
 import java.nio.file.Path;
 import java.util.List;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a replicated batch costs both nodes in heap does not depend on how many records are in it. */
 @Timeout(120)
+@Tag("slow")
 class PushAllocationTest {
 
     private static final int WARM_UP = 400;

@@ -42,10 +42,12 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes' replication halves over real gRPC on loopback. Every test must leave no chunk open. */
+@Tag("slow")
 class ReplicaPushTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);

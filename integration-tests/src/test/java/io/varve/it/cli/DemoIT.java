@@ -15,6 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -40,6 +41,7 @@ class DemoIT {
     }
 
     @Test
+    @Tag("quick")
     void shouldLoseNothingWhenALeaderAndAReaderAreKilledAndLeaveNothingBehind() throws Exception {
         Path input = Files.writeString(work.resolve("in.log"), "one\r\n\nthree\n");
 

@@ -17,12 +17,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A voter loses its disk: one command, and the cluster can lose another one. */
 @Timeout(300)
+@Tag("quick")
 class ReplacedVoterIT {
     private static final Duration LIMIT = Duration.ofSeconds(90);
 

@@ -8,12 +8,14 @@ import io.varve.it.process.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code varve local up --secure}: TLS everywhere, and nobody comes in without the login that it has made. */
 @Timeout(300)
+@Tag("quick")
 class SecureLocalIT {
     private static final int DENIED = 5;
 
@@ -33,6 +35,7 @@ class SecureLocalIT {
 
         // In this directory every command finds the cluster, and its login.
         varve.ok("topic", "create", "secrets");
+        assertNoJvmWarnings(varve);
         assertThat(varve.feed("psst\n".getBytes(UTF_8), "produce", "secrets").exitCode())
                 .isZero();
         assertThat(new String(varve.ok("consume", "secrets"), UTF_8)).contains("psst");
@@ -69,5 +72,16 @@ class SecureLocalIT {
         // Whoever reads the disk of any node comes in through that node.
         assertThat(new String(varve.ok("user", "list", "--owner", ".varve/local/node-2/data"), UTF_8))
                 .contains("admin");
+    }
+
+    /** Java 24 and later warn about native code and Unsafe unless the launcher allows them. */
+    private void assertNoJvmWarnings(Varve varve) throws IOException {
+        varve.ok("topic", "create", "compressed");
+        assertThat(varve.run("produce", "compressed", "-z", "zstd", "value").err())
+                .doesNotContain("WARNING");
+        assertThat(directory.resolve(".varve/local/node-1/node.log"))
+                .content()
+                .contains(" ready in ")
+                .doesNotContain("WARNING:");
     }
 }

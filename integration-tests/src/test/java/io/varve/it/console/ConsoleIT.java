@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -136,6 +137,7 @@ class ConsoleIT {
     }
 
     @Test
+    @Tag("quick")
     void shouldOnlyReadAndOnlyForItsOwnPage(VarveServer nodes) throws IOException {
         int port = nodes.http(1).getPort();
         String list = "POST /console/api/ListTopics";

@@ -25,12 +25,14 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Replays against one node what other clients send when they write and read records. {@code dev/kafka-clients} runs the clients themselves. */
+@Tag("quick")
 class KafkaRecordsIT {
     private static final int PORT = Ports.run(1);
     private static final long HOUR = 3_600_000;

@@ -20,9 +20,11 @@ import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What holds of every plan, tried with clusters made by chance. */
+@Tag("slow")
 class PlannerPropertyTest {
 
     private static final int SEEDS = 300;

@@ -24,9 +24,11 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What holds for every sequence of commands, from many seeds; a failure names its seed. */
+@Tag("slow")
 class MachinePropertyTest {
 
     private static final int SEEDS = 150;

@@ -27,12 +27,14 @@ import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Voters whose logs contradict their leader's, without anybody who would have asked them before they started. */
 @Timeout(120)
+@Tag("slow")
 class ForgetfulVotersTest {
 
     /** Nobody is to lose the leadership because the machine is busy. */

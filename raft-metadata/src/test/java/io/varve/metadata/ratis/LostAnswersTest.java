@@ -3,12 +3,14 @@ package io.varve.metadata.ratis;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Streams between voters break while an entry is under way: whoever starts again closes those to it. */
 @Timeout(180)
+@Tag("slow")
 class LostAnswersTest {
 
     private static final int RESTARTS = 12; // a quorum that sends nothing again stands still after two to five

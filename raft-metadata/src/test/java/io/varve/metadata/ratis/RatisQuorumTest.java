@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -164,6 +165,7 @@ class RatisQuorumTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldAcceptTrueCrcOfImageAndDieOfWrongOne() throws Exception {
         try (var voter = Voter.lead(directory)) {
             voter.populate("orders");

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /** What several voters promise together, with the settings of a node. */
 @Timeout(120)
+@Tag("slow")
 class VoterGroupTest {
 
     private static final Logger LOG = LoggerFactory.getLogger(VoterGroupTest.class);

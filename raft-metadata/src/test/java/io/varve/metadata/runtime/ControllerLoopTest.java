@@ -40,6 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -116,6 +117,7 @@ class ControllerLoopTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldTakeNodeFromRegistrationToTopicsAndFenceItForSilence() throws Exception {
         assertThat(quorum.image().controller().nodeId()).isEqualTo(1);
         // when it registers, it is fenced until it has caught up

@@ -11,12 +11,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.assertj.core.description.Description;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A leader against two naive followers and a naive controller, over links that break, in random order. What counts must be there; and once nothing
  * breaks any more, everybody has everything.
  */
+@Tag("slow")
 class LeaderAndFollowersRandomTest {
     private static final int SEEDS = 100;
     private static final int STEPS = 400;

@@ -20,9 +20,11 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random events against a naive account of what must hold. A failure prints its seed and step. */
+@Tag("slow")
 class LeaderRandomTest {
     private static final int SEEDS = 150;
     private static final int STEPS = 300;

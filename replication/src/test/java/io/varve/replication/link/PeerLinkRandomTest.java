@@ -12,9 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Both ends over pipes that break, stall and deliver late. A failure prints its seed and step. */
+@Tag("slow")
 class PeerLinkRandomTest {
     private static final int SEEDS = 100;
     private static final int STEPS = 1_500;

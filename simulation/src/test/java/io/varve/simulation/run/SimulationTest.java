@@ -12,27 +12,37 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The whole cluster, as many seeds as {@code -Dvarve.simulation.seeds} says, or fewer when the time is over that {@code -Dvarve.simulation.seconds} gives
- * them, and everything that once failed.
+ * Simulates the whole cluster. The quick tier runs the first seeds. The slow tier goes on up to seed {@code -Dvarve.simulation.seeds}, for at most {@code
+ * -Dvarve.simulation.seconds}, and runs everything that once failed.
  */
 class SimulationTest {
-    private static final long FIRST = 1;
+    private static final long QUICK_SEEDS = 8;
     private static final int SEEDS_AT_A_TIME = 20;
     private static final int THREADS = 2;
 
     private final SeedRun world = Worlds.cluster();
 
     @Test
+    void shouldKeepEveryInvariantWithTheFirstSeeds() throws InterruptedException {
+        runSeeds(1, QUICK_SEEDS);
+    }
+
+    @Test
+    @Tag("slow")
     void shouldKeepEveryInvariantWhateverGoesWrong() throws InterruptedException {
-        long seeds = Long.getLong("varve.simulation.seeds", 120);
+        runSeeds(QUICK_SEEDS + 1, Long.getLong("varve.simulation.seeds", 120) - QUICK_SEEDS);
+    }
+
+    private void runSeeds(long first, long seeds) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.getLong("varve.simulation.seconds", 60));
         Campaign campaign = new Campaign(world, Shape.USUAL);
         Campaign.Failed failed = null;
         for (long done = 0; done < seeds && failed == null && System.nanoTime() < deadline; done += SEEDS_AT_A_TIME) {
-            failed = campaign.run(FIRST + done, Math.min(SEEDS_AT_A_TIME, seeds - done), THREADS, tally -> {});
+            failed = campaign.run(first + done, Math.min(SEEDS_AT_A_TIME, seeds - done), THREADS, tally -> {});
             System.out.println(campaign.tally().progress(seeds));
         }
         campaign.tally().report().forEach(System.out::println);
@@ -41,6 +51,7 @@ class SimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldKeepWhatOnceFailedWithSomeSeed() throws IOException {
         for (String line : lines("seeds.txt")) {
             check(FaultPlanner.plan(Long.parseLong(line.split(" ", 2)[0]), Shape.USUAL));
@@ -48,6 +59,7 @@ class SimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldKeepWhatOnceFailedWithSomeSchedule() throws IOException {
         for (String name : lines("plans.txt")) {
             check(FaultPlan.parse(resource(name)));

@@ -3,8 +3,10 @@ package io.varve.client.internal.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class MemberCoreSeededTest {
     private static final int SEEDS = Integer.getInteger("varve.seeds", 100);
     private static final long FIRST_SEED = Long.getLong("varve.seed", 1);
