@@ -27,7 +27,7 @@ final class TopicConfigAnswers {
         if (topic.isEmpty()) {
             return answer.setError(TopicDescriptions.unknownTopic(name)).build();
         }
-        TopicConfigs.all().values().forEach(key -> answer.addConfigs(value(topic.get(), key)));
+        TopicConfigs.of(topic.get()).forEach(key -> answer.addConfigs(value(topic.get(), key)));
         return answer.build();
     }
 
@@ -43,7 +43,7 @@ final class TopicConfigAnswers {
     }
 
     static List<io.varve.proto.v1.ConfigKey> keys() {
-        return TopicConfigs.all().values().stream()
+        return TopicConfigs.accepted().values().stream()
                 .map(key -> io.varve.proto.v1.ConfigKey.newBuilder()
                         .setName(key.name())
                         .setDefaultValue(key.defaultValue())

@@ -4,6 +4,7 @@ package io.varve.node.api;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.TopicConfigs;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
@@ -69,6 +70,12 @@ final class TopicConfigChanges {
             return CompletableFuture.completedFuture(result.setError(TopicDescriptions.unknownTopic(change.getTopic()))
                     .build());
         }
+        var early = FeatureLevels.refusal(image.get(), change.getTopic(), change.getSetMap());
+        if (early.isPresent()) {
+            return CompletableFuture.completedFuture(
+                    result.setError(ApiErrors.toError(early.get(), Outcome.OUTCOME_NOT_APPLIED))
+                            .build());
+        }
         SortedMap<String, Optional<String>> changes = TopicConfigAnswers.changes(change);
         Optional<Error> limit = limits.problem(change.getTopic(), change.getSetMap());
         return controller
@@ -107,7 +114,9 @@ final class TopicConfigChanges {
                     change,
                     "topic %s: a change of %d configs, there are %d"
                             .formatted(
-                                    change.getTopic(), names, TopicConfigs.all().size())));
+                                    change.getTopic(),
+                                    names,
+                                    TopicConfigs.accepted().size())));
         }
         return change.getUnsetList().stream()
                 .filter(change::containsSet)

@@ -4,6 +4,7 @@ package io.varve.node.api;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.ConfigKey;
 import io.varve.metadata.topic.TopicConfigs;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
@@ -57,8 +58,8 @@ final class TopicDescriptions {
                 .mapToInt(PartitionImage::effectiveMinIsr)
                 .findFirst()
                 .ifPresent(description::setMinInsyncReplicas);
-        TopicConfigs.all()
-                .keySet()
+        TopicConfigs.of(topic).stream()
+                .map(ConfigKey::name)
                 .forEach(config -> description.addConfigs(ConfigEntry.newBuilder()
                         .setName(config)
                         .setValue(TopicConfigs.value(topic, config))

@@ -7,6 +7,8 @@ import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.CommandResult.TopicResult;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.machine.FeatureLevels;
+import io.varve.metadata.topic.KafkaConfigs;
 import io.varve.metadata.topic.TopicConfigs;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.node.access.Rights;
@@ -26,6 +28,7 @@ import io.varve.proto.v1.DeleteTopicsRequest;
 import io.varve.proto.v1.DeleteTopicsResponse;
 import io.varve.proto.v1.DescribeTopicsRequest;
 import io.varve.proto.v1.DescribeTopicsResponse;
+import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ListTopicsRequest;
 import io.varve.proto.v1.ListTopicsResponse;
@@ -40,6 +43,7 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -83,8 +87,9 @@ public final class TopicGrpcService extends TopicServiceGrpc.TopicServiceImplBas
         requireItems("topics", request.getTopicsCount());
         List<NewTopicSpec> specs =
                 request.getTopicsList().stream().map(this::spec).toList();
+        MetadataImage now = image.get();
         List<NewTopicSpec> wanted =
-                specs.stream().filter(spec -> limits.problem(spec).isEmpty()).toList();
+                specs.stream().filter(spec -> problem(now, spec).isEmpty()).toList();
         boolean validateOnly = request.getValidateOnly();
         var asked = wanted.isEmpty()
                 ? CompletableFuture.completedFuture(List.<TopicResult>of())
@@ -93,16 +98,23 @@ public final class TopicGrpcService extends TopicServiceGrpc.TopicServiceImplBas
                 // The change is in the image now; a moment later the partitions lead.
                 .thenCompose(
                         results -> partitions.whenApplied(image.get().index()).thenApply(none -> results))
-                .thenApply(results -> created(specs, results.iterator(), validateOnly));
+                .thenApply(results -> created(now, specs, results.iterator(), validateOnly));
         Replies.send(answer, observer);
     }
 
-    /** @param results of the topics that the node's own limit does not forbid */
+    /** Why this node refuses the topic without asking the controller. */
+    private Optional<Error> problem(MetadataImage now, NewTopicSpec spec) {
+        return FeatureLevels.refusal(now, spec.name(), spec.configs())
+                .map(early -> ApiErrors.toError(early, Outcome.OUTCOME_NOT_APPLIED))
+                .or(() -> limits.problem(spec));
+    }
+
+    /** @param results of the topics that this node did not refuse itself */
     private CreateTopicsResponse created(
-            List<NewTopicSpec> specs, Iterator<TopicResult> results, boolean validateOnly) {
+            MetadataImage now, List<NewTopicSpec> specs, Iterator<TopicResult> results, boolean validateOnly) {
         var response = CreateTopicsResponse.newBuilder();
         for (NewTopicSpec spec : specs) {
-            response.addResults(limits.problem(spec)
+            response.addResults(problem(now, spec)
                     .map(error -> CreateTopicResult.newBuilder()
                             .setName(spec.name())
                             .setError(error)
@@ -207,6 +219,9 @@ public final class TopicGrpcService extends TopicServiceGrpc.TopicServiceImplBas
         Map<String, String> configs = new TreeMap<>(topicDefaults);
         configs.putAll(topic.getConfigsMap());
         configs.replaceAll(TopicConfigs::plain);
+        if (KafkaConfigs.flushLimit(configs).isPresent() && !topic.containsConfigs(TopicConfigs.DURABILITY)) {
+            configs.remove(TopicConfigs.DURABILITY); // A topic that asks for flushes overrides the node's default.
+        }
         NewTopicSpec spec =
                 NewTopicSpec.of(topic.getName(), topic.getPartitions(), topic.getReplicationFactor(), configs);
         return topic.getAssignmentsCount() == 0

@@ -295,7 +295,7 @@ class LiveConfigsTest {
     void shouldExplainEveryConfigOfTopicsAndEverySettingOfNodes() {
         var keys = NODES.get(0).configs().listConfigKeys(ListConfigKeysRequest.getDefaultInstance());
         assertThat(keys.getTopicKeysList())
-                .hasSameSizeAs(TopicConfigs.all().keySet())
+                .hasSameSizeAs(TopicConfigs.accepted().keySet())
                 .allSatisfy(key -> {
                     assertThat(key.getMeaning()).endsWith(".");
                     assertThat(key.getAllowed()).isNotEmpty();

@@ -41,6 +41,7 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -56,7 +57,8 @@ class KafkaAdminIT {
     private static final int PORT = Ports.run(1);
 
     @RegisterExtension
-    static final RunningNode NODE = new RunningNode(files -> files.withKafka(PORT));
+    static final RunningNode NODE = new RunningNode(files ->
+            files.withKafka(PORT).with("topic.default.durability", "written").with("topic.default.segment.ms", "2h"));
 
     private Admin admin;
 
@@ -118,6 +120,86 @@ class KafkaAdminIT {
     }
 
     @Test
+    void shouldStoreAndShowConfigsThatOnlyTuneKafkasStorage() throws Exception {
+        get(create(new NewTopic("tuned", 1, (short) 1)
+                .configs(Map.of(
+                        "segment.index.bytes", "1024", "preallocate", "true", "cleanup.policy", "compact, delete"))));
+        ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, "tuned");
+        alter(topic, new AlterConfigOp(new ConfigEntry("segment.jitter.ms", "500"), OpType.SET));
+        alter(topic, new AlterConfigOp(new ConfigEntry("preallocate", ""), OpType.DELETE));
+
+        Config shown = configs(topic);
+        assertThat(shown.get("segment.index.bytes"))
+                .returns("1024", ConfigEntry::value)
+                .returns(false, ConfigEntry::isReadOnly)
+                .returns(ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG, ConfigEntry::source);
+        assertThat(shown.get("segment.jitter.ms").value()).isEqualTo("500");
+        assertThat(shown.get("preallocate").isDefault()).isTrue();
+        assertThat(shown.get("cleanup.policy").value()).isEqualTo("compact,delete");
+    }
+
+    @Test
+    void shouldFlushATopicThatAsksForItWhateverTheNodesDefaultIs() throws Exception {
+        get(create(new NewTopic("careful", 1, (short) 1).configs(Map.of("flush.messages", "1"))));
+        Config careful = configs(new ConfigResource(ConfigResource.Type.TOPIC, "careful"));
+        assertThat(careful.get("durability").value()).isEqualTo("flushed");
+        assertThat(careful.get("flush.messages").value()).isEqualTo("1");
+
+        create("quick");
+        refused(
+                admin.incrementalAlterConfigs(Map.of(
+                                new ConfigResource(ConfigResource.Type.TOPIC, "quick"),
+                                List.of(new AlterConfigOp(new ConfigEntry("flush.ms", "100"), OpType.SET))))
+                        .all(),
+                InvalidConfigurationException.class,
+                "durability=flushed");
+    }
+
+    @Test
+    void shouldDescribeABrokerUnderKafkasNames() throws Exception {
+        Config broker = configs(new ConfigResource(ConfigResource.Type.BROKER, "1"));
+        assertThat(broker.entries())
+                .extracting(entry -> entry.name() + "=" + entry.value())
+                .contains(
+                        "broker.id=1",
+                        "message.max.bytes=1048576",
+                        "num.partitions=1",
+                        "default.replication.factor=1",
+                        "min.insync.replicas=1",
+                        "log.retention.ms=604800000",
+                        "log.retention.hours=168",
+                        "log.cleanup.policy=delete",
+                        "log.roll.ms=7200000",
+                        "auto.create.topics.enable=false",
+                        "delete.topic.enable=true",
+                        "topic.default.segment.ms=2h");
+        assertThat(broker.get("log.roll.ms").source()).isEqualTo(ConfigEntry.ConfigSource.STATIC_BROKER_CONFIG);
+        assertThat(broker.get("message.max.bytes"))
+                .returns(true, ConfigEntry::isDefault)
+                .returns(ConfigEntry.ConfigType.INT, ConfigEntry::type);
+    }
+
+    @Test
+    void shouldTreatAnUnreservedNameWithTwoUnderscoresLikeAnyOther() throws Exception {
+        String name = "__debezium-heartbeat.shop";
+        create(name);
+        assertThat(of(get(admin.listTopics().namesToListings()), name).isInternal())
+                .isFalse();
+        get(admin.createPartitions(Map.of(name, NewPartitions.increaseTo(2))).all());
+        try (KafkaProducer<String, String> producer = new KafkaProducer<>(
+                Map.of("bootstrap.servers", "127.0.0.1:" + PORT), new StringSerializer(), new StringSerializer())) {
+            assertThat(producer.send(new ProducerRecord<>(name, 0, "key", "beat"))
+                            .get()
+                            .offset())
+                    .isZero();
+        }
+        get(admin.deleteRecords(Map.of(new TopicPartition(name, 0), RecordsToDelete.beforeOffset(1)))
+                .all());
+        get(admin.deleteTopics(List.of(name)).all());
+        refused(create(new NewTopic("__transaction_state", 1, (short) 1)), InvalidTopicException.class, "reserved");
+    }
+
+    @Test
     void shouldDeleteRecordsAndSayWhatIsOnTheDisk() throws Exception {
         create("records");
         TopicPartition partition = new TopicPartition("records", 0);
@@ -164,7 +246,7 @@ class KafkaAdminIT {
         refused(create(new NewTopic("many", 1, (short) 2)), InvalidReplicationFactorException.class, "2");
         refused(create(new NewTopic("none", 0, (short) 1)), InvalidPartitionsException.class, "0");
         refused(
-                create(new NewTopic("wrong", 1, (short) 1).configs(Map.of("flush.ms", "7"))),
+                create(new NewTopic("wrong", 1, (short) 1).configs(Map.of("flush.ms", "7", "durability", "written"))),
                 InvalidConfigurationException.class,
                 "flush.ms");
         refused(

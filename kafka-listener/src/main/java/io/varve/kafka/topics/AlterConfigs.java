@@ -60,7 +60,7 @@ public final class AlterConfigs {
                         one.resourceType(),
                         one.resourceName(),
                         false,
-                        topic -> ConfigChanges.replace(topic, List.copyOf(one.configs()))))
+                        topic -> ConfigChanges.replace(dialect(), topic, List.copyOf(one.configs()))))
                 .toList();
         call.answer(alter(call, wanted, request.validateOnly())
                 .thenApply(results -> new AlterConfigsResponseData()
@@ -79,7 +79,7 @@ public final class AlterConfigs {
                         one.resourceType(),
                         one.resourceName(),
                         clearsThrottle(one),
-                        topic -> ConfigChanges.change(topic, List.copyOf(one.configs()))))
+                        topic -> ConfigChanges.change(dialect(), topic, List.copyOf(one.configs()))))
                 .toList();
         call.answer(alter(call, wanted, request.validateOnly())
                 .thenApply(results -> new IncrementalAlterConfigsResponseData()
@@ -90,6 +90,10 @@ public final class AlterConfigs {
                                         .setErrorCode(result.error().code())
                                         .setErrorMessage(result.message()))
                                 .toList())));
+    }
+
+    private ConfigDialect dialect() {
+        return new ConfigDialect(node.image().get().featureLevel());
     }
 
     /** As Kafka's tool for moving replicas does when they have arrived. */
@@ -114,7 +118,7 @@ public final class AlterConfigs {
                 TopicConfigChange change = one.change().apply(topic(one));
                 if (change.getSetCount() + change.getUnsetCount() > 0) {
                     changes.addChanges(change);
-                } else { // only of what means nothing here
+                } else { // nothing that is stored changes
                     results.add(new Result(one.type(), one.name(), Errors.NONE, null));
                 }
             } catch (ApiException e) {

@@ -5,7 +5,6 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.ConfigKey;
 import io.varve.metadata.topic.TopicConfigs;
 import io.varve.proto.v1.TopicConfigChange;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -25,10 +24,11 @@ final class ConfigChanges {
     private ConfigChanges() {}
 
     /** Whatever is not named goes back to its default. */
-    static TopicConfigChange replace(TopicImage topic, List<AlterConfigsRequestData.AlterableConfig> configs) {
+    static TopicConfigChange replace(
+            ConfigDialect dialect, TopicImage topic, List<AlterConfigsRequestData.AlterableConfig> configs) {
         Map<String, String> set = new TreeMap<>();
-        configs.forEach(config -> ConfigDialect.put(config.name(), config.value(), set));
-        List<String> unset = TopicConfigs.all().values().stream()
+        configs.forEach(config -> dialect.put(config.name(), config.value(), set));
+        List<String> unset = TopicConfigs.accepted().values().stream()
                 .filter(key -> !key.fixedAtCreation())
                 .map(ConfigKey::name)
                 .filter(name -> topic.configs().containsKey(name) && !set.containsKey(name))
@@ -37,7 +37,7 @@ final class ConfigChanges {
     }
 
     static TopicConfigChange change(
-            TopicImage topic, List<IncrementalAlterConfigsRequestData.AlterableConfig> configs) {
+            ConfigDialect dialect, TopicImage topic, List<IncrementalAlterConfigsRequestData.AlterableConfig> configs) {
         Map<String, String> set = new TreeMap<>();
         Set<String> unset = new TreeSet<>();
         Set<String> seen = new HashSet<>();
@@ -55,39 +55,31 @@ final class ConfigChanges {
                         "topic config " + config.name() + " has no value: DELETE brings back the default");
             }
             switch (operation) {
-                case SET -> ConfigDialect.put(config.name(), config.value(), set);
+                case SET -> dialect.put(config.name(), config.value(), set);
                 // What is no config, perhaps no more, has no value to lose.
-                case DELETE ->
-                    ConfigDialect.name(config.name())
-                            .filter(TopicConfigs.all()::containsKey)
-                            .ifPresent(unset::add);
+                case DELETE -> dialect.storedName(config.name()).ifPresent(unset::add);
                 case APPEND, SUBTRACT ->
-                    ConfigDialect.put(config.name(), list(topic, config.name(), operation, config.value()), set);
+                    dialect.put(config.name(), list(topic, config.name(), operation, config.value()), set);
             }
         }
         return change(topic, set, unset);
     }
 
-    /** One config alone is a list. */
-    private static @Nullable String list(TopicImage topic, String name, OpType operation, @Nullable String value) {
-        if (ConfigDialect.MEANINGLESS.containsKey(name)) {
-            return operation == OpType.APPEND ? value : ConfigDialect.MEANINGLESS.get(name);
-        }
-        if (!name.equals(TopicConfigs.CLEANUP_POLICY) || value == null) {
+    /** The list that results from appending or subtracting these items. */
+    private static String list(TopicImage topic, String name, OpType operation, @Nullable String value) {
+        ConfigKey key = TopicConfigs.accepted().get(name);
+        if (key == null || !key.isList() || value == null) {
             throw Errors.INVALID_CONFIG.exception(
                     "topic config " + name + " is no list: " + operation + " is not possible, SET is");
         }
-        Set<String> words = new LinkedHashSet<>(split(TopicConfigs.value(topic, name)));
+        Set<String> items = new LinkedHashSet<>(ConfigKey.items(TopicConfigs.value(topic, name)));
+        List<String> given = ConfigKey.items(TopicConfigs.plain(name, value));
         if (operation == OpType.APPEND) {
-            words.addAll(split(value));
+            items.addAll(given);
         } else {
-            split(value).forEach(words::remove);
+            given.forEach(items::remove);
         }
-        return String.join(",", words);
-    }
-
-    private static List<String> split(String words) {
-        return Arrays.stream(words.split(",")).map(String::strip).toList();
+        return String.join(",", items);
     }
 
     private static TopicConfigChange change(TopicImage topic, Map<String, String> set, Collection<String> unset) {

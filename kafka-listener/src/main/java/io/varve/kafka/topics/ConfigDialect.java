@@ -1,68 +1,72 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.topics;
 
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.topic.ConfigKey;
+import io.varve.metadata.topic.KafkaConfigs;
 import io.varve.metadata.topic.TopicConfigs;
-import java.util.Collections;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Topic configs as Kafka's programs have them: most are the same, one has another name, and some mean nothing here. Stateless. */
-final class ConfigDialect {
+/**
+ * Translates topic configs from Kafka's names and values. *Immutable.*
+ *
+ * @param featureLevel of the cluster, which decides whether {@link KafkaConfigs} can be stored
+ */
+record ConfigDialect(int featureLevel) {
     static final String UNCLEAN_ELECTION = TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG;
 
-    /** Those that mean nothing here, each with the only value that it may have: Kafka's default. */
-    static final SortedMap<String, String> MEANINGLESS = Collections.unmodifiableSortedMap(new TreeMap<>(Map.ofEntries(
-            Map.entry(TopicConfig.COMPRESSION_GZIP_LEVEL_CONFIG, "-1"),
-            Map.entry(TopicConfig.COMPRESSION_LZ4_LEVEL_CONFIG, "9"),
-            Map.entry(TopicConfig.COMPRESSION_ZSTD_LEVEL_CONFIG, "3"),
-            Map.entry(TopicConfig.FILE_DELETE_DELAY_MS_CONFIG, "60000"),
-            Map.entry(TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG, Long.toString(Long.MAX_VALUE)),
-            Map.entry(TopicConfig.FLUSH_MS_CONFIG, Long.toString(Long.MAX_VALUE)),
-            Map.entry("follower.replication.throttled.replicas", ""),
-            Map.entry("leader.replication.throttled.replicas", ""),
-            Map.entry(TopicConfig.LOCAL_LOG_RETENTION_BYTES_CONFIG, "-2"),
-            Map.entry(TopicConfig.LOCAL_LOG_RETENTION_MS_CONFIG, "-2"),
-            Map.entry("message.downconversion.enable", "true"),
-            Map.entry("message.timestamp.difference.max.ms", Long.toString(Long.MAX_VALUE)),
-            Map.entry(TopicConfig.PREALLOCATE_CONFIG, "false"),
-            Map.entry(TopicConfig.REMOTE_LOG_COPY_DISABLE_CONFIG, "false"),
-            Map.entry(TopicConfig.REMOTE_LOG_DELETE_ON_DISABLE_CONFIG, "false"),
-            Map.entry(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG, "false"),
-            Map.entry(TopicConfig.SEGMENT_INDEX_BYTES_CONFIG, "10485760"),
-            Map.entry(TopicConfig.SEGMENT_JITTER_MS_CONFIG, "0"))));
+    /** Kafka 4 removed this config. It is accepted at its default, which programs copy from Kafka 3. */
+    static final String TIMESTAMP_DIFFERENCE = "message.timestamp.difference.max.ms";
 
-    private ConfigDialect() {}
+    static final String UNLIMITED = Long.toString(Long.MAX_VALUE);
 
-    /** Its name here; empty if it means nothing. */
-    static Optional<String> name(String theirs) {
-        if (theirs.equals(UNCLEAN_ELECTION)) {
-            return Optional.of(TopicConfigs.UNCLEAN_RECOVERY);
-        }
-        return MEANINGLESS.containsKey(theirs) ? Optional.empty() : Optional.of(theirs);
+    /** The name under which the config is stored; empty if the cluster stores no such config. */
+    Optional<String> storedName(String name) {
+        return Optional.of(name.equals(UNCLEAN_ELECTION) ? TopicConfigs.UNCLEAN_RECOVERY : name)
+                .filter(stored -> TopicConfigs.acceptedAt(featureLevel).containsKey(stored));
     }
 
-    /** Adds the config as it is called and written here, or nothing if it means nothing. What is no config at all is left to those who know them. */
-    static void put(String theirs, @Nullable String value, Map<String, String> configs) {
+    /** Adds the config under the name that is stored. Unknown names and wrong values are left for the controller to refuse. */
+    void put(String name, @Nullable String value, Map<String, String> configs) {
         if (value == null) {
-            throw Errors.INVALID_CONFIG.exception("topic config " + theirs + " has no value");
+            throw Errors.INVALID_CONFIG.exception("topic config " + name + " has no value");
         }
-        String only = MEANINGLESS.get(theirs);
-        if (only == null) {
-            configs.put(name(theirs).orElseThrow(), theirs.equals(UNCLEAN_ELECTION) ? recovery(value) : value.strip());
-        } else if (!value.strip().equalsIgnoreCase(only)) {
-            throw Errors.INVALID_CONFIG.exception(
-                    "topic config %s = \"%s\" means nothing here: leave it out, or at \"%s\""
-                            .formatted(theirs, value, only));
+        String plain = TopicConfigs.plain(name, value.strip());
+        if (name.equals(UNCLEAN_ELECTION)) {
+            configs.put(TopicConfigs.UNCLEAN_RECOVERY, recovery(plain));
+        } else if (name.equals(TIMESTAMP_DIFFERENCE)) {
+            requireUnlimited(plain);
+        } else if (!isDefaultThatCannotBeStored(name, plain)) {
+            configs.put(name, plain);
+        }
+    }
+
+    /** Until an upgrade is finalized, Kafka's defaults are accepted and dropped, as the previous release does. */
+    private boolean isDefaultThatCannotBeStored(String name, String value) {
+        ConfigKey key = KafkaConfigs.all().get(name);
+        return featureLevel < FeatureRange.KAFKA_TOPICS
+                && key != null
+                && key.defaultValue().equals(value);
+    }
+
+    private static void requireUnlimited(String difference) {
+        if (!difference.equals(UNLIMITED)) {
+            throw Errors.INVALID_CONFIG.exception("topic config %s = \"%s\" was replaced in Kafka 4: set %s and %s"
+                    .formatted(
+                            TIMESTAMP_DIFFERENCE,
+                            difference,
+                            TopicConfigs.MESSAGE_TIMESTAMP_BEFORE_MAX_MS,
+                            TopicConfigs.MESSAGE_TIMESTAMP_AFTER_MAX_MS));
         }
     }
 
     private static String recovery(String unclean) {
-        return switch (unclean.strip().toLowerCase(java.util.Locale.ROOT)) {
+        return switch (unclean.toLowerCase(Locale.ROOT)) {
             case "true" -> TopicConfigs.BALANCED;
             case "false" -> "manual";
             default ->

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** Makes topics. */
 public final class CreateTopics implements Handler<CreateTopicsRequestData> {
     private static final int DEFAULT = -1; // of partitions and of replicas
-    private static final int DEFAULT_PARTITIONS = 1;
+    static final int DEFAULT_PARTITIONS = 1;
 
     private final KafkaNode node;
 
@@ -67,9 +67,10 @@ public final class CreateTopics implements Handler<CreateTopicsRequestData> {
                 }));
     }
 
-    private static NewTopic translate(CreatableTopic topic) {
+    private NewTopic translate(CreatableTopic topic) {
+        ConfigDialect dialect = new ConfigDialect(node.image().get().featureLevel());
         Map<String, String> configs = new TreeMap<>();
-        topic.configs().forEach(config -> ConfigDialect.put(config.name(), config.value(), configs));
+        topic.configs().forEach(config -> dialect.put(config.name(), config.value(), configs));
         NewTopic.Builder wanted = NewTopic.newBuilder().setName(topic.name()).putAllConfigs(configs);
         if (!topic.assignments().isEmpty()) {
             return wanted.addAllAssignments(assignments(topic)).build();

@@ -8,8 +8,6 @@ import io.varve.kafka.wire.Handler;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.TopicImage;
-import io.varve.proto.v1.ConfigSource;
-import io.varve.proto.v1.ConfigValue;
 import io.varve.proto.v1.DescribeNodeConfigsRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +22,6 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
-import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 
 /** What is set for topics and nodes, with everything that is not. */
 public final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
@@ -124,21 +121,11 @@ public final class DescribeConfigs implements Handler<DescribeConfigsRequestData
                         .build())
                 .thenApply(told -> {
                     DescribeConfigsResult result = new DescribeConfigsResult();
-                    told.getConfigsList().forEach(config -> result.configs().add(setting(config)));
+                    result.configs()
+                            .addAll(BrokerConfigValues.of(
+                                    told.getConfigsList(), node.image().get()));
                     return result;
                 });
-    }
-
-    private static DescribeConfigsResourceResult setting(ConfigValue config) {
-        DescribeConfigsResponse.ConfigSource source = config.getSource() == ConfigSource.CONFIG_SOURCE_DEFAULT
-                ? DescribeConfigsResponse.ConfigSource.DEFAULT_CONFIG
-                : DescribeConfigsResponse.ConfigSource.STATIC_BROKER_CONFIG;
-        return new DescribeConfigsResourceResult()
-                .setName(config.getName())
-                .setValue(config.getValue())
-                .setReadOnly(true)
-                .setConfigSource(source.id())
-                .setConfigType(ConfigType.STRING.id());
     }
 
     private static DescribeConfigsResult refused(Errors error, String why) {

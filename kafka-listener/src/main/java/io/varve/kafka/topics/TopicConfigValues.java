@@ -43,21 +43,21 @@ final class TopicConfigValues {
 
     static List<Value> of(TopicImage topic) {
         List<Value> values = new ArrayList<>();
-        TopicConfigs.all()
+        TopicConfigs.accepted()
                 .values()
                 .forEach(key -> values.add(
                         key.name().equals(TopicConfigs.UNCLEAN_RECOVERY)
                                 ? uncleanElection(
                                         topic) // under one name: who writes back what was read changes it once
                                 : value(topic, key)));
-        ConfigDialect.MEANINGLESS.forEach((name, value) -> values.add(new Value(
-                name,
-                value,
-                value,
+        values.add(new Value(
+                ConfigDialect.TIMESTAMP_DIFFERENCE,
+                ConfigDialect.UNLIMITED,
+                ConfigDialect.UNLIMITED,
                 ConfigSource.DEFAULT_CONFIG,
-                type(name, value),
+                ConfigType.LONG,
                 true,
-                "Means nothing here: Kafka's default, for programs that look for it.")));
+                "Replaced by message.timestamp.before.max.ms and message.timestamp.after.max.ms."));
         return values;
     }
 
@@ -88,23 +88,16 @@ final class TopicConfigValues {
         return topic.configs().containsKey(name) ? ConfigSource.TOPIC_CONFIG : ConfigSource.DEFAULT_CONFIG;
     }
 
-    private static ConfigType type(ConfigKey key) {
-        if (key.kind() instanceof OneOf) {
-            return key.name().equals(TopicConfigs.CLEANUP_POLICY) ? ConfigType.LIST : ConfigType.STRING;
+    static ConfigType type(ConfigKey key) {
+        if (key.isList()) {
+            return ConfigType.LIST;
         }
-        return key.kind() instanceof Ratio ? ConfigType.DOUBLE : number(key.name());
-    }
-
-    /** Of one that means nothing here: its only value tells. */
-    private static ConfigType type(String name, String value) {
-        return switch (value) {
-            case "" -> ConfigType.LIST;
-            case "true", "false" -> ConfigType.BOOLEAN;
-            default -> number(name);
-        };
-    }
-
-    private static ConfigType number(String name) {
-        return INTS.contains(name) ? ConfigType.INT : ConfigType.LONG;
+        if (key.kind() instanceof OneOf oneOf) {
+            return oneOf.words().contains("false") ? ConfigType.BOOLEAN : ConfigType.STRING;
+        }
+        if (key.kind() instanceof Ratio) {
+            return ConfigType.DOUBLE;
+        }
+        return INTS.contains(key.name()) ? ConfigType.INT : ConfigType.LONG;
     }
 }

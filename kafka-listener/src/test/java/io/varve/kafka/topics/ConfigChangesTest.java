@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.metadata.image.Durability;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.TopicConfigChange;
 import java.util.List;
@@ -20,9 +21,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ConfigChangesTest {
+    private static final ConfigDialect DIALECT = new ConfigDialect(FeatureRange.KAFKA_TOPICS);
+
     @Test
     void shouldTakeOverWhatHasTheSameName() {
         TopicConfigChange change = ConfigChanges.change(
+                DIALECT,
                 topic(Map.of()),
                 List.of(config(OpType.SET, "retention.ms", "1"), config(OpType.DELETE, "segment.ms", null)));
         assertThat(change.getSetMap()).containsExactly(Map.entry("retention.ms", "1"));
@@ -33,39 +37,60 @@ class ConfigChangesTest {
     @CsvSource({"false,manual", "true,balanced"})
     void shouldCallUncleanElectionsByTheirNameHere(String theirs, String ours) {
         TopicConfigChange change = ConfigChanges.change(
-                topic(Map.of()), List.of(config(OpType.SET, "unclean.leader.election.enable", theirs)));
+                DIALECT, topic(Map.of()), List.of(config(OpType.SET, "unclean.leader.election.enable", theirs)));
         assertThat(change.getSetMap()).containsExactly(Map.entry("unclean.recovery", ours));
     }
 
     @Test
-    void shouldDropWhatMeansNothingOnlyAtItsDefault() {
+    void shouldPassOnKafkasStorageConfigsAlsoAtTheirDefaults() {
         TopicConfigChange change = ConfigChanges.change(
+                DIALECT,
+                topic(Map.of("leader.replication.throttled.replicas", "0:1")),
+                List.of(
+                        config(OpType.SET, "preallocate", "False"),
+                        config(OpType.APPEND, "leader.replication.throttled.replicas", "0:2, 1:2"),
+                        config(OpType.DELETE, "flush.ms", null)));
+        assertThat(change.getSetMap())
+                .isEqualTo(Map.of("preallocate", "false", "leader.replication.throttled.replicas", "0:1,0:2,1:2"));
+        assertThat(change.getUnsetList()).containsExactly("flush.ms");
+    }
+
+    @Test
+    void shouldDropKafkasDefaultsUntilTheClusterCanStoreThem() {
+        TopicConfigChange change = ConfigChanges.change(
+                new ConfigDialect(FeatureRange.KAFKA_TOPICS - 1),
                 topic(Map.of()),
                 List.of(
                         config(OpType.SET, "preallocate", "false"),
                         config(OpType.APPEND, "leader.replication.throttled.replicas", ""),
-                        config(OpType.DELETE, "flush.ms", null)));
-        assertThat(change.getSetCount() + change.getUnsetCount()).isZero();
-        assertThatThrownBy(
-                        () -> ConfigChanges.change(topic(Map.of()), List.of(config(OpType.SET, "flush.messages", "1"))))
+                        config(OpType.DELETE, "flush.ms", null),
+                        config(OpType.SET, "flush.messages", "1")));
+        assertThat(change.getSetMap()).containsExactly(Map.entry("flush.messages", "1"));
+        assertThat(change.getUnsetList()).isEmpty();
+    }
+
+    @Test
+    void shouldNameTheSuccessorsOfATimestampBoundThatKafkaRemoved() {
+        List<AlterableConfig> bound = List.of(config(OpType.SET, "message.timestamp.difference.max.ms", "5"));
+        assertThatThrownBy(() -> ConfigChanges.change(DIALECT, topic(Map.of()), bound))
                 .isInstanceOf(InvalidConfigurationException.class)
-                .hasMessageContaining("flush.messages")
-                .hasMessageContaining("\"1\"")
-                .hasMessageContaining(Long.toString(Long.MAX_VALUE));
+                .hasMessageContaining("message.timestamp.before.max.ms");
     }
 
     @Test
     void shouldAddToAListAndTakeFromIt() {
         TopicImage topic = topic(Map.of("cleanup.policy", "delete"));
-        assertThat(ConfigChanges.change(topic, List.of(config(OpType.APPEND, "cleanup.policy", "compact")))
+        assertThat(ConfigChanges.change(DIALECT, topic, List.of(config(OpType.APPEND, "cleanup.policy", "compact")))
                         .getSetMap())
                 .containsEntry("cleanup.policy", "delete,compact");
         assertThat(ConfigChanges.change(
+                                DIALECT,
                                 topic(Map.of("cleanup.policy", "compact,delete")),
                                 List.of(config(OpType.SUBTRACT, "cleanup.policy", "delete")))
                         .getSetMap())
                 .containsEntry("cleanup.policy", "compact");
-        assertThatThrownBy(() -> ConfigChanges.change(topic, List.of(config(OpType.APPEND, "retention.ms", "1"))))
+        assertThatThrownBy(
+                        () -> ConfigChanges.change(DIALECT, topic, List.of(config(OpType.APPEND, "retention.ms", "1"))))
                 .isInstanceOf(InvalidConfigurationException.class)
                 .hasMessageContaining("retention.ms");
     }
@@ -74,6 +99,7 @@ class ConfigChangesTest {
     void shouldSetBackWhatAReplacementDoesNotNameButNotWhatStaysForEver() {
         TopicImage topic = topic(Map.of("retention.ms", "1", "segment.ms", "2", "durability", "written"));
         TopicConfigChange change = ConfigChanges.replace(
+                DIALECT,
                 topic,
                 List.of(new AlterConfigsRequestData.AlterableConfig()
                         .setName("segment.ms")

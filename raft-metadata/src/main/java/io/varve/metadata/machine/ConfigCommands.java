@@ -9,6 +9,7 @@ import io.varve.metadata.image.CommandResult.Topics;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.KafkaConfigs;
 import io.varve.metadata.topic.TopicConfigs;
 import io.varve.proto.v1.ErrorReason;
 import java.util.ArrayList;
@@ -32,7 +33,7 @@ final class ConfigCommands {
         c.changes()
                 .forEach((name, change) ->
                         change.ifPresentOrElse(value -> configs.put(name, value), () -> configs.remove(name)));
-        var problems = problems(topic, c.changes(), configs);
+        var problems = problems(draft.image().featureLevel(), topic, c.changes(), configs);
         if (!problems.isEmpty()) {
             return refused(topic, String.join("; ", problems));
         }
@@ -54,10 +55,16 @@ final class ConfigCommands {
 
     /** All of them: who has mistaken two things wants to hear of both. */
     private static List<String> problems(
-            TopicImage topic, SortedMap<String, Optional<String>> changes, SortedMap<String, String> configs) {
+            int level,
+            TopicImage topic,
+            SortedMap<String, Optional<String>> changes,
+            SortedMap<String, String> configs) {
         var problems = new ArrayList<String>();
-        changes.forEach((name, value) -> problem(topic, name, value).ifPresent(problems::add));
-        if (problem(topic, TopicConfigs.MIN_INSYNC_REPLICAS, minInsyncReplicas(configs))
+        changes.forEach((name, value) -> problem(level, topic, name, value).ifPresent(problems::add));
+        if (problems.isEmpty()) {
+            KafkaConfigs.flushProblem(configs, topic.durability()).ifPresent(problems::add);
+        }
+        if (problem(level, topic, TopicConfigs.MIN_INSYNC_REPLICAS, minInsyncReplicas(configs))
                 .isPresent()) {
             return problems; // it is no number
         }
@@ -82,10 +89,10 @@ final class ConfigCommands {
                 + replicationFactor;
     }
 
-    private static Optional<String> problem(TopicImage topic, String name, Optional<String> value) {
-        var key = TopicConfigs.all().get(name);
+    private static Optional<String> problem(int level, TopicImage topic, String name, Optional<String> value) {
+        var key = TopicConfigs.acceptedAt(level).get(name);
         if (key == null) {
-            return Optional.of(TopicConfigs.unknown(name));
+            return Optional.of(TopicConfigs.unknown(level, name));
         }
         var current = TopicConfigs.value(topic, name);
         if (key.fixedAtCreation() && !value.orElse(key.defaultValue()).equals(current)) {

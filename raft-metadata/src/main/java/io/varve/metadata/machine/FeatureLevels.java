@@ -12,8 +12,11 @@ import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -21,6 +24,8 @@ import java.util.Optional;
  * get into the log at all: whoever submits asks here first, and the machine asks again.
  */
 public final class FeatureLevels {
+
+    private static final String UPGRADE = "when every node runs the new release: varve cluster upgrade";
 
     private FeatureLevels() {}
 
@@ -44,11 +49,38 @@ public final class FeatureLevels {
         return below(image, FeatureRange.MOVES);
     }
 
+    /**
+     * Why a topic cannot have this name or these configs until the feature level is raised; empty if the level is no obstacle. The
+     * machine refuses them too, but in the words of the previous release, which name no way out.
+     */
+    public static Optional<MetadataError> refusal(MetadataImage image, String topic, Map<String, String> configs) {
+        int level = image.featureLevel();
+        int needed = FeatureRange.KAFKA_TOPICS;
+        String why = " needs feature level " + needed + ", and the cluster is at level " + level;
+        if (TopicNames.problemAt(level, topic).isPresent()
+                && TopicNames.problemAt(needed, topic).isEmpty()) {
+            return Optional.of(MetadataError.of(
+                    ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
+                    "topic " + topic + ": a name that begins with \"__\"" + why,
+                    UPGRADE));
+        }
+        return configs.entrySet().stream()
+                .filter(config -> TopicConfigs.problem(level, config.getKey(), config.getValue())
+                                .isPresent()
+                        && TopicConfigs.problem(needed, config.getKey(), config.getValue())
+                                .isEmpty())
+                .findFirst()
+                .map(config -> MetadataError.of(
+                        ErrorReason.ERROR_REASON_INVALID_CONFIG,
+                        "topic " + topic + ": " + config.getKey() + " = \"" + config.getValue() + "\"" + why,
+                        UPGRADE));
+    }
+
     private static Optional<MetadataError> below(MetadataImage image, int needed) {
         return image.featureLevel() < needed
                 ? refuse(
                         "the cluster is at feature level " + image.featureLevel() + ", this needs level " + needed,
-                        "when every node runs the new release: varve cluster upgrade")
+                        UPGRADE)
                 : Optional.empty();
     }
 

@@ -14,6 +14,7 @@ import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
+import io.varve.metadata.topic.KafkaConfigs;
 import io.varve.metadata.topic.TopicConfigs;
 import io.varve.metadata.topic.TopicLimits;
 import io.varve.metadata.topic.TopicNames;
@@ -24,8 +25,6 @@ import java.util.Optional;
 
 /** Commands that create and delete topics and partitions. */
 final class TopicCommands {
-
-    private static final int DEFAULT_REPLICATION_FACTOR = 3;
 
     private TopicCommands() {}
 
@@ -54,13 +53,16 @@ final class TopicCommands {
             return TopicResult.failed(
                     t.name(), t.topicId(), assignments.refusal().get().about(t.name()));
         }
-        var durability = Optional.ofNullable(t.configs().get(TopicConfigs.DURABILITY))
-                .flatMap(Durability::ofWord)
-                .orElse(Durability.FLUSHED);
-        draft.emit(new TopicRecord(t.topicId(), t.name(), t.configs(), durability));
+        draft.emit(new TopicRecord(t.topicId(), t.name(), t.configs(), durability(t)));
         var topic = draft.image().topic(t.topicId()).orElseThrow();
         NewPartitions.emit(draft, topic, minIsr(t, replicationFactor), 0, assignments.replicas());
         return TopicResult.of(draft.image().topic(t.topicId()).orElseThrow());
+    }
+
+    private static Durability durability(TopicToCreate t) {
+        return Optional.ofNullable(t.configs().get(TopicConfigs.DURABILITY))
+                .flatMap(Durability::ofWord)
+                .orElse(Durability.FLUSHED);
     }
 
     private static int replicationFactor(MetadataImage image, TopicToCreate t) {
@@ -69,7 +71,7 @@ final class TopicCommands {
         }
         var given = t.placement().assignments();
         return given.isEmpty()
-                ? Math.min(DEFAULT_REPLICATION_FACTOR, image.brokers().size())
+                ? TopicLimits.defaultReplicationFactor(image.brokers().size())
                 : given.get(0).size();
     }
 
@@ -101,7 +103,7 @@ final class TopicCommands {
                             + TopicLimits.MAX_PARTITIONS,
                     "ask for at least 1");
         }
-        return replicationRefusal(image, t, replicationFactor).or(() -> configRefusal(t, replicationFactor));
+        return replicationRefusal(image, t, replicationFactor).or(() -> configRefusal(image, t, replicationFactor));
     }
 
     private static Optional<MetadataError> replicationRefusal(
@@ -129,8 +131,11 @@ final class TopicCommands {
         return Optional.empty();
     }
 
-    private static Optional<MetadataError> configRefusal(TopicToCreate t, int replicationFactor) {
-        List<String> problems = new ArrayList<>(TopicConfigs.problems(t.configs()));
+    private static Optional<MetadataError> configRefusal(MetadataImage image, TopicToCreate t, int replicationFactor) {
+        List<String> problems = new ArrayList<>(TopicConfigs.problems(image.featureLevel(), t.configs()));
+        if (problems.isEmpty()) {
+            KafkaConfigs.flushProblem(t.configs(), durability(t)).ifPresent(problems::add);
+        }
         if (problems.isEmpty() && minIsr(t, replicationFactor) > replicationFactor) {
             problems.add(ConfigCommands.minAboveReplicas(minIsr(t, replicationFactor), replicationFactor));
         }

@@ -2,8 +2,11 @@
 package io.varve.metadata.topic;
 
 import io.varve.proto.Quantities;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * One setting of topics. *Immutable.*
@@ -13,6 +16,8 @@ import java.util.Optional;
  * @param meaning one sentence, with the unit
  */
 public record ConfigKey(String name, Kind kind, String defaultValue, boolean fixedAtCreation, String meaning) {
+
+    private static final int QUOTED_MAX = 100;
 
     /** Which values there are. */
     public sealed interface Kind {
@@ -41,6 +46,34 @@ public record ConfigKey(String name, Kind kind, String defaultValue, boolean fix
         }
     }
 
+    /** Any of a few words, separated by commas; the list may be empty. */
+    public record WordList(List<String> words) implements Kind {
+        public WordList {
+            words = List.copyOf(words);
+        }
+
+        @Override
+        public String allowed() {
+            return "a list of " + String.join(", ", words);
+        }
+    }
+
+    /** Replicas as Kafka's replication throttle names them. */
+    public record ReplicaList() implements Kind {
+        private static final int LENGTH_MAX = Short.MAX_VALUE; // what Kafka's protocol can carry
+        private static final Pattern REPLICA = Pattern.compile("[0-9]+:[0-9]+");
+
+        @Override
+        public String allowed() {
+            return "* or a list of PARTITION:NODE, up to " + LENGTH_MAX + " characters";
+        }
+
+        private static boolean accepts(String value) {
+            return value.equals("*")
+                    || (value.length() <= LENGTH_MAX && items(value).stream().allMatch(REPLICA.asMatchPredicate()));
+        }
+    }
+
     /** A number from 0 to 1. */
     public record Ratio() implements Kind {
         @Override
@@ -54,16 +87,39 @@ public record ConfigKey(String name, Kind kind, String defaultValue, boolean fix
         return name.endsWith(".ms") ? "ms" : name.endsWith(".bytes") ? "bytes" : "";
     }
 
-    /** The value as it is stored: of a size or a time with its unit the plain number. What is wrong with it stays. */
+    public boolean isList() {
+        return kind instanceof WordList || kind instanceof ReplicaList;
+    }
+
+    /** The items of a list, without the spaces around them. */
+    public static List<String> items(String list) {
+        return list.isBlank()
+                ? List.of()
+                : Arrays.stream(list.split(",", -1)).map(String::strip).toList();
+    }
+
+    /**
+     * The value as it is stored: a size or a time as a plain number, a list without spaces and duplicates, a word in its own letter
+     * case. An invalid value remains invalid.
+     */
     String plain(String value) {
+        if (isList()) {
+            return items(value).stream().map(this::word).distinct().collect(Collectors.joining(","));
+        }
         if (unit().isEmpty()) {
-            return value;
+            return word(value.strip());
         }
         try {
             return Long.toString(quantity(value));
         } catch (NumberFormatException e) {
             return value.strip();
         }
+    }
+
+    private String word(String text) {
+        List<String> words =
+                kind instanceof OneOf one ? one.words() : kind instanceof WordList list ? list.words() : List.of();
+        return words.stream().filter(text::equalsIgnoreCase).findFirst().orElse(text);
     }
 
     private long quantity(String value) {
@@ -77,7 +133,18 @@ public record ConfigKey(String name, Kind kind, String defaultValue, boolean fix
                     ? Optional.empty()
                     : Optional.of(name + " = \"" + value + "\" is not one of: " + oneOf.allowed());
         }
+        if (isList()) {
+            boolean isValid =
+                    kind instanceof WordList list ? list.words().containsAll(items(value)) : ReplicaList.accepts(value);
+            return isValid
+                    ? Optional.empty()
+                    : Optional.of(name + " = \"" + shortened(value) + "\" is not " + kind.allowed());
+        }
         return kind instanceof WholeNumber range ? wholeNumberProblem(range, value) : ratioProblem(value);
+    }
+
+    private static String shortened(String value) {
+        return value.length() > QUOTED_MAX ? value.substring(0, QUOTED_MAX) + "..." : value;
     }
 
     private Optional<String> ratioProblem(String value) {

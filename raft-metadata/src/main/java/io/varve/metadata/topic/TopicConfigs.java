@@ -2,10 +2,12 @@
 package io.varve.metadata.topic;
 
 import io.varve.metadata.image.Durability;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.ConfigKey.OneOf;
 import io.varve.metadata.topic.ConfigKey.Ratio;
 import io.varve.metadata.topic.ConfigKey.WholeNumber;
+import io.varve.metadata.topic.ConfigKey.WordList;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -48,6 +50,7 @@ public final class TopicConfigs {
     private static final long DAY_MILLIS = 24L * 60 * 60 * 1000;
     private static final long WEEK_MILLIS = 7L * 24 * 60 * 60 * 1000;
     private static final SortedMap<String, ConfigKey> KEYS = keys();
+    private static final SortedMap<String, ConfigKey> ACCEPTED = withWhatKafkaAccepts();
 
     private TopicConfigs() {}
 
@@ -105,6 +108,18 @@ public final class TopicConfigs {
         return Collections.unmodifiableSortedMap(keys);
     }
 
+    /** Adds Kafka's other configs, and the values that Kafka allows beyond those of the earlier feature levels. */
+    private static SortedMap<String, ConfigKey> withWhatKafkaAccepts() {
+        var keys = new TreeMap<>(KEYS);
+        keys.putAll(KafkaConfigs.all());
+        Map.of(
+                        CLEANUP_POLICY, new WordList(List.of("compact", "delete")),
+                        INDEX_INTERVAL_BYTES, new WholeNumber(0, 1 << 30))
+                .forEach((name, kind) -> keys.computeIfPresent(
+                        name, (same, key) -> new ConfigKey(name, kind, key.defaultValue(), false, key.meaning())));
+        return Collections.unmodifiableSortedMap(keys);
+    }
+
     private static List<ConfigKey> compactionKeys() {
         return List.of(
                 words(
@@ -157,22 +172,48 @@ public final class TopicConfigs {
         return new ConfigKey(MIN_INSYNC_REPLICAS, new WholeNumber(1, Short.MAX_VALUE), "", false, meaning);
     }
 
-    /** All settings, by name. */
+    /** Varve's own configs, by name, with the values that every feature level accepts. */
     public static SortedMap<String, ConfigKey> all() {
         return KEYS;
     }
 
+    /** The configs of the highest feature level, which include {@link KafkaConfigs}. */
+    public static SortedMap<String, ConfigKey> accepted() {
+        return ACCEPTED;
+    }
+
+    /**
+     * The configs of a cluster at this feature level. Refusals become part of the metadata image, so those of a lower level must
+     * keep the words of the earlier releases.
+     */
+    public static SortedMap<String, ConfigKey> acceptedAt(int featureLevel) {
+        return featureLevel < FeatureRange.KAFKA_TOPICS ? KEYS : ACCEPTED;
+    }
+
+    /** The configs that describe a topic: all of Varve's own, and those of Kafka that the topic sets. */
+    public static List<ConfigKey> of(TopicImage topic) {
+        return ACCEPTED.values().stream()
+                .filter(key -> KEYS.containsKey(key.name()) || topic.configs().containsKey(key.name()))
+                .toList();
+    }
+
     /** What is wrong with these settings of a new topic, one sentence each; empty if nothing is. */
-    public static List<String> problems(Map<String, String> configs) {
+    public static List<String> problems(int featureLevel, Map<String, String> configs) {
         var problems = new ArrayList<String>();
-        new TreeMap<>(configs).forEach((name, value) -> problem(name, value).ifPresent(problems::add));
+        new TreeMap<>(configs)
+                .forEach((name, value) -> problem(featureLevel, name, value).ifPresent(problems::add));
         return problems;
     }
 
-    /** What is wrong with one setting, as a sentence; empty if nothing is. */
+    /** Why some feature level refuses this setting, as a sentence; empty if all accept it. */
     public static Optional<String> problem(String name, String value) {
-        var key = KEYS.get(name);
-        return key == null ? Optional.of(unknown(name)) : key.problem(value);
+        return problem(FeatureRange.SUPPORTED.min(), name, value);
+    }
+
+    /** Why this feature level refuses this setting, as a sentence; empty if it accepts it. */
+    public static Optional<String> problem(int featureLevel, String name, String value) {
+        var key = acceptedAt(featureLevel).get(name);
+        return key == null ? Optional.of(unknown(featureLevel, name)) : key.problem(value);
     }
 
     /**
@@ -180,13 +221,15 @@ public final class TopicConfigs {
      * which configs come in; behind them there are only plain numbers.
      */
     public static String plain(String name, String value) {
-        var key = KEYS.get(name);
-        return key == null ? value : key.plain(value);
+        var key = ACCEPTED.get(name);
+        String plain = key == null ? value : key.plain(value);
+        // Kafka takes every negative number for no limit.
+        return name.equals(RETENTION_BYTES) && plain.matches("-[1-9][0-9]*") ? Long.toString(NO_LIMIT) : plain;
     }
 
     /** Says that there is no such setting, and which name comes nearest. */
-    public static String unknown(String name) {
-        return "unknown topic config \"" + name + "\", the nearest is \"" + nearest(name) + "\"";
+    public static String unknown(int featureLevel, String name) {
+        return "unknown topic config \"" + name + "\", the nearest is \"" + nearest(featureLevel, name) + "\"";
     }
 
     /** The value that holds for a topic, set or not. */
@@ -228,7 +271,7 @@ public final class TopicConfigs {
             case RETENTION_BYTES, RETENTION_MS, SEGMENT_MS ->
                 "at the next pass of retention (retention.check.interval.ms of the node)";
             case UNCLEAN_RECOVERY -> "at the next decision about a partition without a leader";
-            default -> "at once";
+            default -> KEYS.containsKey(name) ? "at once" : KafkaConfigs.takesEffect(name);
         };
     }
 
@@ -237,9 +280,9 @@ public final class TopicConfigs {
         return switch (name) {
             case MIN_INSYNC_REPLICAS -> Integer.toString(defaultMinIsr(topic.replicationFactor()));
             default -> {
-                var key = KEYS.get(name);
+                var key = ACCEPTED.get(name);
                 if (key == null) {
-                    throw new IllegalArgumentException(unknown(name));
+                    throw new IllegalArgumentException(unknown(FeatureRange.SUPPORTED.max(), name));
                 }
                 yield key.defaultValue();
             }
@@ -251,8 +294,8 @@ public final class TopicConfigs {
         return replicationFactor / 2 + 1;
     }
 
-    private static String nearest(String name) {
-        return KEYS.keySet().stream()
+    private static String nearest(int featureLevel, String name) {
+        return acceptedAt(featureLevel).keySet().stream()
                 .min(Comparator.comparingInt(k -> editDistance(name, k)))
                 .orElseThrow();
     }

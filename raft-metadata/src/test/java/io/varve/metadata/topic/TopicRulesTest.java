@@ -58,7 +58,7 @@ class TopicRulesTest {
                 .hasValueSatisfying(told -> assertThat(told).startsWith("segment.bytes = 'big' is not a size: write "));
         assertThat(TopicConfigs.problem("durability", "yes"))
                 .contains("durability = \"yes\" is not one of: flushed, written");
-        assertThat(TopicConfigs.problems(Map.of("a", "1", "retention.ms", "-2")))
+        assertThat(TopicConfigs.problems(1, Map.of("a", "1", "retention.ms", "-2")))
                 .hasSize(2);
         assertThat(TopicConfigs.problem("retention.ms", "-1")).isEmpty();
     }
@@ -78,6 +78,18 @@ class TopicRulesTest {
     }
 
     @Test
+    void shouldStoreListsWithoutSpacesAndWordsInTheirOwnCase() {
+        assertThat(TopicConfigs.plain("cleanup.policy", " compact, delete ")).isEqualTo("compact,delete");
+        assertThat(TopicConfigs.plain("cleanup.policy", "Delete,delete")).isEqualTo("delete");
+        assertThat(TopicConfigs.plain("message.timestamp.type", "logappendtime"))
+                .isEqualTo("LogAppendTime");
+        assertThat(TopicConfigs.plain("min.insync.replicas", " 2")).isEqualTo("2");
+        assertThat(TopicConfigs.plain("retention.bytes", "-2")).isEqualTo("-1");
+        assertThat(TopicConfigs.plain("local.retention.ms", "-2")).isEqualTo("-2");
+        assertThat(TopicConfigs.plain("flush.ms", "9223372036854775807")).isEqualTo("9223372036854775807");
+    }
+
+    @Test
     void shouldKnowTheWaysToCleanUp() {
         for (var policy : List.of("delete", "compact", "compact,delete", "delete,compact")) {
             assertThat(TopicConfigs.problem("cleanup.policy", policy)).isEmpty();
@@ -93,7 +105,7 @@ class TopicRulesTest {
 
     @Test
     void shouldHaveDefaultsThatAreValid() {
-        for (var key : TopicConfigs.all().values()) {
+        for (var key : TopicConfigs.accepted().values()) {
             assertThat(key.defaultValue().isEmpty() ? java.util.Optional.empty() : key.problem(key.defaultValue()))
                     .as(key.name())
                     .isEmpty();

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.metadata.topic;
+
+import io.varve.metadata.image.Durability;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.topic.ConfigKey.OneOf;
+import io.varve.metadata.topic.ConfigKey.ReplicaList;
+import io.varve.metadata.topic.ConfigKey.WholeNumber;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Topic configs that Kafka has and Varve's storage does not need. From {@link FeatureRange#KAFKA_TOPICS} on they are validated with
+ * Kafka's bounds, stored and shown. Only the two flush configs matter: they require {@code durability=flushed}.
+ */
+public final class KafkaConfigs {
+
+    private static final String FLUSH_MESSAGES = "flush.messages";
+    private static final String FLUSH_MS = "flush.ms";
+    private static final String NO_RECOMPRESSION = "batches stay as the producer compressed them";
+    private static final String NO_TIERS = "there is no tiered storage";
+    private static final String OWN_THROTTLE = "reassignments are throttled by varve reassign apply --throttle";
+    private static final SortedMap<String, ConfigKey> KEYS = keys();
+
+    private KafkaConfigs() {}
+
+    private static SortedMap<String, ConfigKey> keys() {
+        var keys = new TreeMap<String, ConfigKey>();
+        Stream.of(
+                        flush(FLUSH_MESSAGES, 1, "records"),
+                        flush(FLUSH_MS, 0, "milliseconds"),
+                        number("compression.gzip.level", -1, 9, -1, NO_RECOMPRESSION),
+                        number("compression.lz4.level", 1, 17, 9, NO_RECOMPRESSION),
+                        number("compression.zstd.level", -131_072, 22, 3, NO_RECOMPRESSION),
+                        number(
+                                "file.delete.delay.ms",
+                                0,
+                                Long.MAX_VALUE,
+                                60_000,
+                                "segments are deleted without a delay"),
+                        unused("follower.replication.throttled.replicas", new ReplicaList(), "", OWN_THROTTLE),
+                        unused("leader.replication.throttled.replicas", new ReplicaList(), "", OWN_THROTTLE),
+                        number("local.retention.bytes", -2, Long.MAX_VALUE, -2, NO_TIERS),
+                        number("local.retention.ms", -2, Long.MAX_VALUE, -2, NO_TIERS),
+                        flag("message.downconversion.enable", true, "batches are never converted to an older format"),
+                        flag("preallocate", false, "segments grow as they are written"),
+                        flag("remote.log.copy.disable", false, NO_TIERS),
+                        flag("remote.log.delete.on.disable", false, NO_TIERS),
+                        // A Kafka broker without tiered storage refuses true as well.
+                        unused("remote.storage.enable", new OneOf(List.of("false")), "false", NO_TIERS),
+                        number(
+                                "segment.index.bytes",
+                                4,
+                                Integer.MAX_VALUE,
+                                10 << 20,
+                                "an index grows with its segment"),
+                        number("segment.jitter.ms", 0, Long.MAX_VALUE, 0, "segments roll at segment.ms"))
+                .forEach(key -> keys.put(key.name(), key));
+        return Collections.unmodifiableSortedMap(keys);
+    }
+
+    private static ConfigKey flush(String name, long min, String unit) {
+        String meaning =
+                "The most " + unit + " between two flushes to disk. It requires durability=flushed, which flushes"
+                        + " every batch before it is acknowledged.";
+        return new ConfigKey(name, new WholeNumber(min, Long.MAX_VALUE), Long.toString(Long.MAX_VALUE), false, meaning);
+    }
+
+    private static ConfigKey number(String name, long min, long max, long defaultValue, String why) {
+        return unused(name, new WholeNumber(min, max), Long.toString(defaultValue), why);
+    }
+
+    private static ConfigKey flag(String name, boolean defaultValue, String why) {
+        return unused(name, new OneOf(List.of("false", "true")), Boolean.toString(defaultValue), why);
+    }
+
+    private static ConfigKey unused(String name, ConfigKey.Kind kind, String defaultValue, String why) {
+        return new ConfigKey(
+                name, kind, defaultValue, false, "Stored for Kafka's programs. It has no effect: " + why + ".");
+    }
+
+    /** By name. */
+    public static SortedMap<String, ConfigKey> all() {
+        return KEYS;
+    }
+
+    /** The name of a config among these that limits how much may remain unflushed; empty if none does. */
+    public static Optional<String> flushLimit(Map<String, String> configs) {
+        String never = Long.toString(Long.MAX_VALUE);
+        return Stream.of(FLUSH_MESSAGES, FLUSH_MS)
+                .filter(name -> !configs.getOrDefault(name, never).equals(never))
+                .findFirst();
+    }
+
+    /** Why a topic of this durability cannot honour these configs, as a sentence; empty if it can. */
+    public static Optional<String> flushProblem(Map<String, String> configs, Durability durability) {
+        return flushLimit(configs)
+                .filter(name -> durability == Durability.WRITTEN)
+                .map(name -> name + " = " + configs.get(name) + " cannot be honoured with durability=written, which is"
+                        + " chosen at creation: leave it out, or create a topic with durability=flushed");
+    }
+
+    /** Completes the sentence that says when a change counts. */
+    static String takesEffect(String name) {
+        return name.equals(FLUSH_MESSAGES) || name.equals(FLUSH_MS) ? "at once" : "never: it is only stored";
+    }
+}
