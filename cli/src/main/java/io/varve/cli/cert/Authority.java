@@ -26,12 +26,16 @@ import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.Extensions;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.bc.BcX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.openssl.PEMKeyPair;
 import org.bouncycastle.openssl.PEMParser;
@@ -72,6 +76,8 @@ public final class Authority {
             X509v3CertificateBuilder builder = builder(name, OWN_LIFE, name, pair.getPublic());
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(0));
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+            SubjectKeyIdentifier own = keyIdentifier(pair.getPublic());
+            addKeyIdentifiers(builder, own, own);
             PemOutput.secret(directory.resolve(KEY), pair.getPrivate());
             PemOutput.open(directory.resolve(CERTIFICATE), builder.build(signer(pair.getPrivate())));
         } catch (IOException e) {
@@ -133,6 +139,8 @@ public final class Authority {
             for (var id : extensions.getExtensionOIDs()) {
                 builder.addExtension(extensions.getExtension(id));
             }
+            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
+            addKeyIdentifiers(builder, keyIdentifier(itsKey), ownKeyIdentifier());
             X509CertificateHolder made = builder.build(signer(key));
             PemOutput.open(place.resolve("tls.crt"), made);
             PemOutput.open(place.resolve(CERTIFICATE), certificate);
@@ -140,6 +148,32 @@ public final class Authority {
         } catch (IOException e) {
             throw PemOutput.failure(place, e);
         }
+    }
+
+    /** Whether strict verifiers accept this CA. The CAs of earlier releases lack the identifier. */
+    boolean hasKeyIdentifier() {
+        return certificate.getExtension(Extension.subjectKeyIdentifier) != null;
+    }
+
+    /** The CA's own value if it has one, since verifiers compare the two and other tools compute it differently. */
+    private SubjectKeyIdentifier ownKeyIdentifier() {
+        return hasKeyIdentifier()
+                ? SubjectKeyIdentifier.fromExtensions(certificate.getExtensions())
+                : new BcX509ExtensionUtils().createSubjectKeyIdentifier(certificate.getSubjectPublicKeyInfo());
+    }
+
+    private static SubjectKeyIdentifier keyIdentifier(PublicKey key) {
+        return new BcX509ExtensionUtils()
+                .createSubjectKeyIdentifier(SubjectPublicKeyInfo.getInstance(key.getEncoded()));
+    }
+
+    /** RFC 5280 requires both, and {@code openssl verify -x509_strict} and Python 3.13 enforce it. */
+    private static void addKeyIdentifiers(
+            X509v3CertificateBuilder builder, SubjectKeyIdentifier subject, SubjectKeyIdentifier issuer)
+            throws IOException {
+        builder.addExtension(Extension.subjectKeyIdentifier, false, subject);
+        builder.addExtension(
+                Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(issuer.getKeyIdentifier()));
     }
 
     /** Writes tls.key, and returns the file that asks an authority for its certificate. */

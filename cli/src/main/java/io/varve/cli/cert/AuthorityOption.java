@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cert;
 
+import io.varve.cli.Console;
 import java.nio.file.Path;
 import picocli.CommandLine.Option;
 
@@ -14,8 +15,15 @@ final class AuthorityOption {
             description = "Where ca.crt and ca.key are, and the new files go, too (default: ${DEFAULT-VALUE}).")
     private Path directory = Path.of(Authority.DIRECTORY);
 
-    Authority open() {
-        return Authority.open(directory);
+    Authority open(Console console) {
+        Authority authority = Authority.open(directory);
+        if (!authority.hasKeyIdentifier()) {
+            console.err()
+                    .println(
+                            "warning: " + directory.resolve(Authority.CERTIFICATE) + " has no key identifier, so strict"
+                                    + " clients such as Python 3.13 refuse what it signs; see \"Replace the CA\" in docs/security.md");
+        }
+        return authority;
     }
 
     Path place(Subject subject) {

@@ -28,7 +28,7 @@ final class CertClient implements Callable<Integer> {
     public Integer call() {
         Subject subject = Subject.client(name);
         Path made = authority.place(subject);
-        String serial = authority.open().issue(subject, made);
+        String serial = authority.open(console).issue(subject, made);
         console.println(made
                 + " has tls.crt, tls.key and ca.crt, for --cert, --cert-key and --ca; its serial number is " + serial);
         console.println("next: varve acl allow CN=" + name + " --produce TOPIC");

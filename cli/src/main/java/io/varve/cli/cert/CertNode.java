@@ -38,7 +38,7 @@ final class CertNode implements Callable<Integer> {
     public Integer call() {
         Subject subject = Subject.node(id, names);
         Path made = authority.place(subject);
-        authority.open().issue(subject, made);
+        authority.open(console).issue(subject, made);
         console.println(made + " has tls.crt, tls.key and ca.crt: copy them into the node's tls.directory");
         return ExitStatus.OK.code();
     }

@@ -59,7 +59,7 @@ final class CertSign implements Callable<Integer> {
                 | IllegalStateException e) {
             throw unusable(file + " is no request for a certificate, or a damaged one");
         }
-        Authority signer = authority.open();
+        Authority signer = authority.open(console);
         if (confirmation.given(console, "Whoever made " + file + " comes in as " + subject + ".")) {
             String serial = signer.sign(subject, key, authority.place(subject));
             console.println(authority.place(subject) + " has tls.crt and ca.crt for " + subject + ", serial number "
