@@ -10,6 +10,7 @@ import io.varve.cli.Table;
 import io.varve.client.internal.messages.SecurityMessages;
 import io.varve.proto.v1.DescribeCertificatesResponse;
 import io.varve.proto.v1.NodeCertificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -23,6 +24,8 @@ import picocli.CommandLine.Mixin;
 
 @Command(name = "status", description = "Show what each node has and trusts, and which step is safe next.")
 final class CertStatus implements Callable<Integer> {
+
+    private static final int DAYS_WITH_TIME = 7;
 
     private final Console console;
 
@@ -49,9 +52,7 @@ final class CertStatus implements Callable<Integer> {
                     node.getNodeId(),
                     cell(node.getPeerTls()),
                     cell(node.getSerial()),
-                    node.getSerial().isEmpty()
-                            ? "-"
-                            : LocalDate.ofInstant(Instant.ofEpochMilli(node.getNotAfterMs()), ZoneOffset.UTC),
+                    node.getSerial().isEmpty() ? "-" : until(Instant.ofEpochMilli(node.getNotAfterMs()), Instant.now()),
                     cell(node.getHosts()),
                     cell(node.getIssuer()),
                     cell(String.join(", ", node.getTrustedList())));
@@ -63,6 +64,13 @@ final class CertStatus implements Callable<Integer> {
                 .forEach(node -> console.println("node " + node.getNodeId() + ": " + node.getProblem()));
         console.println(nextStep(all.getNodesList()));
         return ExitStatus.OK.code();
+    }
+
+    /** The date, or also the time when the date alone says too little. */
+    static String until(Instant end, Instant now) {
+        return Duration.between(now, end).abs().toDays() < DAYS_WITH_TIME
+                ? end.toString()
+                : LocalDate.ofInstant(end, ZoneOffset.UTC).toString();
     }
 
     private static String cell(String text) {

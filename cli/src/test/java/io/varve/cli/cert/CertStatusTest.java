@@ -4,6 +4,7 @@ package io.varve.cli.cert;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.proto.v1.NodeCertificate;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,6 +36,12 @@ class CertStatusTest {
     void shouldSayWhichStepIsSafe(String first, String second, String step) {
         assertThat(CertStatus.nextStep(List.of(node(1, first), node(2, second))))
                 .contains(step);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2030-01-01T18:30:00Z, 2030-01-01T18:30:00Z", "2030-12-31T18:30:00Z, 2030-12-31"})
+    void shouldShowTheTimeOfAnExpiryThatIsNear(Instant end, String shown) {
+        assertThat(CertStatus.until(end, Instant.parse("2030-01-01T00:00:00Z"))).isEqualTo(shown);
     }
 
     @ParameterizedTest

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -44,7 +45,11 @@ final class CertificateStep implements NodeStep {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateStep.class);
     private static final String COMPONENT = "certificate";
     private static final Duration LOOK = Duration.ofSeconds(10);
-    private static final Duration WARN_AHEAD = Duration.ofDays(30);
+    private static final Duration WARN_AHEAD_MAX = Duration.ofDays(30);
+
+    /** Issuers usually renew when a third of the lifetime is left, so a warning in the last fifth means that renewal is overdue. */
+    private static final int WARN_LIFETIME_DIVISOR = 5;
+
     private static final long STOP_SECONDS = 10;
 
     private final NodeConfig config;
@@ -161,21 +166,34 @@ final class CertificateStep implements NodeStep {
     private void lookAtDates() {
         List<X509Certificate> all = chains().flatMap(List::stream).toList();
         Instant now = Instant.now();
-        Instant end = all.stream()
-                .map(one -> one.getNotAfter().toInstant())
-                .min(Comparator.naturalOrder())
-                .orElse(Instant.MAX);
+        Optional<Instant> expiry = nearExpiry(all, now);
         if (all.stream().anyMatch(forPeers().revocations()::has)) {
             report(true, "its certificate is revoked; new files count without a restart");
-        } else if (now.isBefore(end.minus(WARN_AHEAD))) {
+        } else if (expiry.isEmpty()) {
             problem = "";
             health.clear(COMPONENT);
         } else {
+            Instant end = expiry.get();
             report(
                     now.isAfter(end),
                     "its certificate %s on %s: nobody can connect after that; new files count without a restart"
                             .formatted(now.isAfter(end) ? "expired" : "expires", end));
         }
+    }
+
+    /** The earliest expiry among the certificates that are due for a warning; empty if none is. */
+    static Optional<Instant> nearExpiry(List<X509Certificate> certificates, Instant now) {
+        return certificates.stream()
+                .filter(one -> !now.isBefore(warnFrom(one)))
+                .map(one -> one.getNotAfter().toInstant())
+                .min(Comparator.naturalOrder());
+    }
+
+    private static Instant warnFrom(X509Certificate certificate) {
+        Instant end = certificate.getNotAfter().toInstant();
+        Duration share =
+                Duration.between(certificate.getNotBefore().toInstant(), end).dividedBy(WARN_LIFETIME_DIVISOR);
+        return end.minus(share.compareTo(WARN_AHEAD_MAX) < 0 ? share : WARN_AHEAD_MAX);
     }
 
     private void report(boolean isError, String sentence) {
