@@ -74,6 +74,8 @@ public final class BatchThinner {
         ByteBuffer b = ByteBuffer.wrap(bytes, 0, sizeBytes);
         b.put(0, batch, at, BatchHeader.SIZE_BYTES);
         b.putShort(BatchHeader.ATTRIBUTES_AT, (short) attributes);
+        // If only the records tell the batch's time, it must not be removed with them.
+        b.putLong(BatchHeader.MAX_TIMESTAMP_AT, BatchTimes.newestOfStored(batch, at));
         return finished(b, count);
     }
 

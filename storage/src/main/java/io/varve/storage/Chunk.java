@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchThinner;
+import io.varve.record.BatchTimes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -181,6 +182,11 @@ public final class Chunk {
     /** Milliseconds since 1970. */
     public long maxTimestamp() {
         return maxTimestamp;
+    }
+
+    /** As {@link #maxTimestamp}, but from the records if a leader of an earlier release accepted the batch without a plausible one. */
+    public long newestTimestamp() {
+        return BatchTimes.newestOfStored(bytes, 0);
     }
 
     /** Negative if the batch has no producer id. */

@@ -167,7 +167,7 @@ public interface PartitionLog {
 
     /**
      * Begins a pass of compaction if one is due, and none is under way: see {@link LogSettings#compaction}. Below the high watermark and in sealed
-     * segments only. Close it.
+     * segments only. Close it. May block on files.
      */
     Optional<CompactionPass> compaction(CompactionRequest request);
 

@@ -113,8 +113,39 @@ final class BatchFinder {
         return new IndexEntry(segment.baseOffset(), 0, SegmentIndex.NO_TIMESTAMP);
     }
 
+    /**
+     * Replaces the format 1 index of a sealed segment, whose timestamps may be too low. Does nothing for any other segment. The index of a damaged segment
+     * is kept, because only it can find the batches behind the damage.
+     */
+    void verifyTimes(Segment segment, StoreFile file) throws IOException {
+        if (segment.index().hasVerifiedTimes() || !state.segments().sealed().contains(segment)) {
+            return;
+        }
+        if (findNewestTimestamp(segment, file)) {
+            rebuild(segment, file, true);
+        } else {
+            segment.index().trustTimes();
+        }
+    }
+
+    /** Returns whether every header could be read. */
+    private static boolean findNewestTimestamp(Segment segment, StoreFile file) throws IOException {
+        HeaderWalk walk = new HeaderWalk(file, 0, segment.sizeBytes(), segment.baseOffset());
+        long newest = SegmentIndex.NO_TIMESTAMP;
+        while (walk.next()) {
+            newest = Math.max(newest, walk.newestTimestamp());
+            walk.step();
+        }
+        segment.raiseNewestTimestamp(newest);
+        return walk.problem() == null;
+    }
+
     /** Builds a sealed segment's index anew; the active one's is left to grow again. One thread does it, others walk from the start meanwhile. */
     void rebuild(Segment segment, StoreFile file) {
+        rebuild(segment, file, segment.index().hasVerifiedTimes());
+    }
+
+    private void rebuild(Segment segment, StoreFile file, boolean newestIsKnown) {
         if (!segment.index().beginRebuild()) {
             return;
         }
@@ -123,6 +154,9 @@ final class BatchFinder {
             if (!sealed.contains(segment)) { // also one that was compacted: the files are those of another
                 segment.index().distrust();
                 return;
+            }
+            if (!newestIsKnown) {
+                findNewestTimestamp(segment, file);
             }
             IndexBuilder builder = new IndexBuilder(segment, state.settings().indexIntervalBytes());
             HeaderWalk walk = builder.walkAll(file, segment.sizeBytes());

@@ -3,6 +3,7 @@ package io.varve.storage.segment;
 
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchThinner;
+import io.varve.record.BatchTimes;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
@@ -37,7 +38,7 @@ final class CompactedWriter implements AutoCloseable {
     /** A batch that stays as it is in {@code batch}. */
     void add(ByteBuffer batch, int at) throws IOException {
         writeEmpty();
-        newestTimestamp = Math.max(newestTimestamp, BatchHeader.maxTimestamp(batch, at));
+        newestTimestamp = Math.max(newestTimestamp, BatchTimes.newestOfStored(batch, at));
         write(batch, at, BatchHeader.sizeInBytes(batch, at));
     }
 
@@ -54,7 +55,7 @@ final class CompactedWriter implements AutoCloseable {
             emptyTimestamp = SegmentIndex.NO_TIMESTAMP;
         }
         emptyUntil = until;
-        emptyTimestamp = Math.max(emptyTimestamp, BatchHeader.maxTimestamp(batch, at));
+        emptyTimestamp = Math.max(emptyTimestamp, BatchTimes.newestOfStored(batch, at));
     }
 
     private void writeEmpty() throws IOException {

@@ -3,9 +3,12 @@ package io.varve.storage.segment;
 
 import io.varve.storage.CompactionRequest;
 import io.varve.storage.CompactionSettings;
+import io.varve.storage.StorageException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What a pass would look at: sealed segments below the high watermark that are old enough.
@@ -16,6 +19,30 @@ import java.util.Optional;
  *     <p><i>immutable</i>
  */
 record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
+    private static final Logger LOG = LoggerFactory.getLogger(CompactionPlan.class);
+
+    /** If a compaction lag is configured, establishes the age of the segments that an earlier release has indexed. Blocks on files, once per segment. */
+    static void verifyTimes(LogState state, ColdReads reads) {
+        CompactionSettings settings = state.settings().compaction();
+        boolean hasLag = settings.minLagMillis() > 0 || settings.maxLagMillis() < Long.MAX_VALUE;
+        if (!settings.enabled() || !hasLag || !state.health.isUsable()) {
+            return;
+        }
+        for (Segment segment : state.segments().sealed()) {
+            if (segment.index().hasVerifiedTimes()) {
+                continue;
+            }
+            try {
+                reads.briefly(segment, (now, file) -> {
+                    reads.finder().verifyTimes(now, file);
+                    return Boolean.TRUE;
+                });
+            } catch (StorageException e) { // The segment counts as young until the next attempt.
+                LOG.warn("{}: could not verify its timestamps: {}", segment, e.getMessage());
+            }
+        }
+    }
+
     /** Empty if no pass is due. */
     static Optional<CompactionPlan> find(LogState state, CompactionRequest request) {
         CompactionSettings settings = state.settings().compaction();
@@ -29,7 +56,7 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
         long dirtyBytes = 0;
         boolean overdue = false;
         for (Segment segment : state.segments().sealed()) {
-            boolean young = settings.minLagMillis() > 0 && now - segment.newestTimestamp() < settings.minLagMillis();
+            boolean young = settings.minLagMillis() > 0 && now - segment.timestampBound() < settings.minLagMillis();
             if (segment.endOffset() > Math.min(request.highWatermark(), state.offsets.flushedEnd()) || young) {
                 break;
             }

@@ -2,6 +2,7 @@
 package io.varve.storage.segment;
 
 import io.varve.record.BatchHeader;
+import io.varve.record.BatchTimes;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 final class HeaderWalk {
     /** Several headers when batches are small, and not much waste when they are large. */
     private static final int BLOCK_BYTES = 8 * 1024;
+
+    /** No CRC has confirmed a batch's length, so the memory that is allocated for it is limited. */
+    private static final int BATCH_BYTES_MAX = 16 << 20;
 
     private final StoreFile file;
     private final long limit;
@@ -107,8 +111,17 @@ final class HeaderWalk {
         return BatchHeader.nextOffset(block, at());
     }
 
-    long maxTimestamp() {
-        return BatchHeader.maxTimestamp(block, at());
+    /** The newest timestamp of the batch. Reads its records if an earlier release stored it without a plausible max timestamp. */
+    long newestTimestamp() throws IOException {
+        if (BatchTimes.hasPlausibleMax(block, at()) || at() + (long) sizeBytes <= block.limit()) {
+            return BatchTimes.newestOfStored(block, at());
+        }
+        if (sizeBytes > BATCH_BYTES_MAX) {
+            return BatchHeader.baseTimestamp(block, at());
+        }
+        ByteBuffer batch = ByteBuffer.allocate(sizeBytes);
+        file.read(batch, position);
+        return BatchTimes.newestOfStored(batch.clear(), 0);
     }
 
     int leaderEpoch() {

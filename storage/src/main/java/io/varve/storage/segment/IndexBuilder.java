@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
-import io.varve.record.BatchHeader;
+import io.varve.record.BatchTimes;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -38,8 +38,8 @@ final class IndexBuilder {
         return newestTimestamp;
     }
 
-    void see(long offset, long position, ByteBuffer header, int at) {
-        see(offset, position, BatchHeader.maxTimestamp(header, at));
+    void see(long offset, long position, ByteBuffer batch, int at) {
+        see(offset, position, BatchTimes.newestOfStored(batch, at));
     }
 
     /** The next batch. A full disk costs index entries, never the log. */
@@ -65,7 +65,7 @@ final class IndexBuilder {
 
     /** Walks to {@code offset} from the last index entry that can be trusted, completing the index on the way. */
     HeaderWalk walkTo(StoreFile file, long sizeBytes, long offset) throws IOException {
-        IndexEntry start = segment.index().openPrefix(offset, sizeBytes);
+        IndexEntry start = segment.index().recoverPrefix(offset, sizeBytes);
         HeaderWalk walk = new HeaderWalk(file, start.position(), sizeBytes, start.offset());
         if (start.position() > 0 && !walk.next()) {
             segment.index().reset(); // the entry is intact and of another log: begin at the beginning
@@ -80,7 +80,7 @@ final class IndexBuilder {
 
     private void go(HeaderWalk walk, long untilOffset) throws IOException {
         while (walk.offset() < untilOffset && walk.next() && walk.nextOffset() <= untilOffset) {
-            see(walk.offset(), walk.position(), walk.maxTimestamp());
+            see(walk.offset(), walk.position(), walk.newestTimestamp());
             walk.step();
         }
     }

@@ -95,6 +95,15 @@ final class IndexFile {
         }
     }
 
+    /** The bytes of the first entry of a file that exists; check them with {@link #isEntry}. */
+    ByteBuffer first() throws IOException {
+        ByteBuffer entry = ByteBuffer.allocate(ENTRY_BYTES);
+        try (StoreFile file = files.open(path(), FileStore.Mode.READ)) {
+            file.read(entry, 0);
+        }
+        return entry.flip();
+    }
+
     /** The last entry of a file that is whole entries long; limit 0 if there is none, or if it is damaged. */
     ByteBuffer last() throws IOException {
         ByteBuffer entry = ByteBuffer.allocate(ENTRY_BYTES);

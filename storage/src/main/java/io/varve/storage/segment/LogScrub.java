@@ -69,6 +69,7 @@ final class LogScrub {
 
     private boolean repairIndex(Segment segment, StoreFile file) throws IOException {
         if (segment.index().isIntact(segment.endOffset(), segment.sizeBytes())) {
+            reads.finder().verifyTimes(segment, file);
             return false;
         }
         LOG.warn("{}: its index is damaged, building it anew", segment);

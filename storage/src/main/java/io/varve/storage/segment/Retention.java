@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 final class Retention {
     private static final long NOT_SEEN = -1;
 
+    /** A search by time reads all headers of an active segment with a format 1 index. A larger one is rolled, so that its index can be replaced. */
+    private static final long UNVERIFIED_ACTIVE_BYTES_MAX = 16 << 20;
+
     private final LogState state;
     private final LogWriter writer;
     private final ColdReads reads;
@@ -57,7 +60,9 @@ final class Retention {
                 activeSeenNanos = monotonicNanos;
             }
             long ageMillis = (monotonicNanos - activeSeenNanos) / 1_000_000;
-            if (ageMillis >= state.settings().segmentAge().toMillis()) {
+            boolean slowToSearch =
+                    !active.index().hasVerifiedTimes() && active.sizeBytes() > UNVERIFIED_ACTIVE_BYTES_MAX;
+            if (slowToSearch || ageMillis >= state.settings().segmentAge().toMillis()) {
                 writer.roll();
             }
         }
@@ -107,7 +112,7 @@ final class Retention {
             Segment segment = segments.all().get(i);
             long from = Math.max(start, segment.baseOffset());
             long until = Math.min(end, segment.endOffset());
-            long newest = segment.newestTimestamp();
+            long newest = segment.timestampBound();
             if (newest < 0 || from >= until) {
                 continue; // nothing in it has an age: it goes with the next one that has
             }
@@ -122,8 +127,11 @@ final class Retention {
             start = Math.max(start, expired.end());
             if (expired.heldByMillis() != SegmentIndex.NO_TIMESTAMP) {
                 held = new Held(segment, cuts, Math.max(from, expired.end()), expired.heldByMillis());
+                return start;
             }
-            return start;
+            if (until < segment.endOffset() || newest != Long.MAX_VALUE) {
+                return start;
+            } // Otherwise its timestamps were unverified, and it turned out to have no young batch.
         }
         return start;
     }
@@ -137,16 +145,18 @@ final class Retention {
         long heldBy = SegmentIndex.NO_TIMESTAMP;
         HeaderWalk walk = reads.finder().find(segment, file, Math.max(from, skipped));
         while (walk.offset() < until && walk.next() && walk.nextOffset() <= until) {
-            if (walk.maxTimestamp() >= cutoff) {
-                heldBy = walk.maxTimestamp();
+            long newest = walk.newestTimestamp();
+            if (newest >= cutoff) {
+                heldBy = newest;
                 break;
             }
-            if (walk.maxTimestamp() >= 0) {
+            if (newest >= 0) {
                 end = walk.nextOffset();
             }
             walk.step();
         }
         if (walk.problem() != null) {
+            reads.finder().verifyTimes(segment, file); // so that the next check can expire the segment as a whole
             throw reads.finder().damaged(segment, walk);
         }
         return new Expired(end, heldBy);

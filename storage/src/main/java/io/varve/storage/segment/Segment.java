@@ -66,6 +66,16 @@ final class Segment {
         return newestTimestamp;
     }
 
+    /** No record is newer than this. {@link Long#MAX_VALUE} until the timestamps that an earlier release has indexed are verified. */
+    long timestampBound() {
+        return index.hasVerifiedTimes() ? newestTimestamp : Long.MAX_VALUE;
+    }
+
+    /** Corrects the newest timestamp of a sealed segment. */
+    void raiseNewestTimestamp(long timestamp) {
+        newestTimestamp = Math.max(newestTimestamp, timestamp);
+    }
+
     SegmentIndex index() {
         return index;
     }

@@ -16,6 +16,10 @@ import java.util.List;
  * <p>A sealed segment's files end in one more entry, of the segment's end offset, size and newest timestamp: its presence proves that the segment was
  * whole when it was rolled.
  *
+ * <p>Format 2 begins with an entry for the segment's first batch, which format 1 never has. It states that the timestamps include batches whose header
+ * has no plausible max timestamp. Format 1 left those out, so its timestamps may be too low. Earlier releases read format 2 like any other index, and
+ * drop that entry when they append to the segment or rebuild its index.
+ *
  * <p>One writer; lookups by any thread. <i>thread-safe</i> in that sense
  */
 final class SegmentIndex {
@@ -30,6 +34,7 @@ final class SegmentIndex {
     private int inFile; // guarded by this
     private int lastPosition; // guarded by this; of the entry that was added last
     private boolean rebuilding; // guarded by this
+    private volatile boolean timesVerified = true; // volatile: read by any thread; false for format 1
 
     SegmentIndex(FileStore files, Path directory, long baseOffset) {
         this.files = files;
@@ -47,6 +52,16 @@ final class SegmentIndex {
 
     private IndexEntry first() {
         return new IndexEntry(baseOffset, 0, NO_TIMESTAMP);
+    }
+
+    /** Whether the timestamps of the entries, and the newest timestamp of the segment, account for every record. */
+    boolean hasVerifiedTimes() {
+        return timesVerified;
+    }
+
+    /** Uses the timestamps of a format 1 index as they are, until the segment is opened again. */
+    void trustTimes() {
+        timesVerified = true;
     }
 
     /** Remembers one more entry; goes to the files when enough are together. Entries come in the order of the log. */
@@ -85,8 +100,11 @@ final class SegmentIndex {
             if (pending.isEmpty()) {
                 return;
             }
-            entries = List.copyOf(pending);
+            entries = new ArrayList<>(pending);
             before = inFile;
+            if (before == 0 && timesVerified) {
+                entries.add(0, first());
+            }
         }
         IndexFile offsets = offsets();
         IndexFile times = times();
@@ -131,6 +149,9 @@ final class SegmentIndex {
 
     /** An offset before which every record is older than {@code timestamp}: the highest one that an entry knows. */
     long offsetBefore(long timestamp) throws IOException, DamagedIndexException {
+        if (!timesVerified) {
+            return baseOffset;
+        }
         int count;
         synchronized (this) {
             for (int i = pending.size() - 1; i >= 0; i--) {
@@ -166,11 +187,17 @@ final class SegmentIndex {
                 && offsets.countInFile() == times.countInFile();
         if (complete) {
             newestTimestamp[0] = lastTime.getLong(0);
+            timesVerified = isFormat2(times.first());
             synchronized (this) {
                 inFile = offsets.countInFile();
             }
         }
         return complete;
+    }
+
+    /** Looks at the first entry of the time index. */
+    private boolean isFormat2(ByteBuffer timeBytes) {
+        return times().isEntry(timeBytes, 0) && timeBytes.getInt(IndexFile.VALUE_AT) == 0;
     }
 
     /** What is wrong with a file; not damaged if it only is not complete, which a crash may leave. */
@@ -235,6 +262,10 @@ final class SegmentIndex {
             }
             IndexEntry entry = new IndexEntry(
                     offsetBytes.getLong(at), offsetBytes.getInt(at + IndexFile.VALUE_AT), timeBytes.getLong(at));
+            if (count == 0 && entry.equals(last) && isFormat2(timeBytes)) {
+                count++;
+                continue;
+            }
             boolean follows = entry.offset() > last.offset()
                     && entry.position() > last.position()
                     && entry.newestBefore() >= last.newestBefore()
@@ -258,7 +289,17 @@ final class SegmentIndex {
         return last;
     }
 
-    /** Forgets everything; lookups begin at the segment's start until entries are added again. */
+    /** {@link #openPrefix} during recovery, which then reads the batches from the returned entry on. */
+    IndexEntry recoverPrefix(long endOffset, long sizeBytes) throws IOException {
+        IndexEntry last = openPrefix(endOffset, sizeBytes);
+        timesVerified = last.position() == 0 || isFormat2(times().first());
+        return last;
+    }
+
+    /**
+     * Forgets everything; lookups begin at the segment's start until entries are added again. The index is of format 2 afterwards, so a published segment
+     * must already have its true newest timestamp.
+     */
     void reset() throws IOException {
         offsets().cut(0);
         times().cut(0);
@@ -266,6 +307,7 @@ final class SegmentIndex {
             inFile = 0;
             lastPosition = 0;
             pending = List.of();
+            timesVerified = true;
         }
     }
 

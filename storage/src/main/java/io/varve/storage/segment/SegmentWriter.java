@@ -89,7 +89,7 @@ final class SegmentWriter {
         long position = segment.sizeBytes();
         for (int i = from; i < from + count; i++) {
             Chunk chunk = chunks.get(i);
-            index.see(chunk.baseOffset(), position, chunk.maxTimestamp());
+            index.see(chunk.baseOffset(), position, chunk.newestTimestamp());
             position += chunk.sizeBytes();
         }
         segment.publish(chunks.get(from + count - 1).endOffset(), position, index.newestTimestamp());

@@ -3,7 +3,6 @@ package io.varve.storage.segment;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
@@ -43,7 +42,7 @@ final class TimeLookup {
             if (segment.baseOffset() >= end) {
                 break;
             }
-            if (segment.newestTimestamp() >= timestamp) {
+            if (segment.timestampBound() >= timestamp) {
                 Optional<TimestampOffset> found =
                         reads.in(segment, (s, file) -> Optional.ofNullable(findIn(s, file, timestamp, start, end)));
                 if (found.isPresent()) {
@@ -56,14 +55,19 @@ final class TimeLookup {
 
     private @Nullable TimestampOffset findIn(Segment segment, StoreFile file, long timestamp, long start, long end)
             throws IOException {
+        reads.finder().verifyTimes(segment, file);
+        if (segment.timestampBound() < timestamp) {
+            return null;
+        }
         long from = Math.max(start, reads.finder().offsetBefore(segment, file, timestamp));
         if (from >= Math.min(end, segment.endOffset())) {
             return null;
         }
         HeaderWalk walk = reads.finder().find(segment, file, from);
         while (walk.offset() < end && walk.next()) {
-            if (walk.maxTimestamp() >= timestamp) {
-                TimestampOffset found = findInBatch(walk, timestamp, start, end);
+            long newest = walk.newestTimestamp();
+            if (newest >= timestamp) {
+                TimestampOffset found = findInBatch(walk, newest, timestamp, start, end);
                 if (found != null) {
                     return found;
                 }
@@ -76,7 +80,7 @@ final class TimeLookup {
         return null;
     }
 
-    private @Nullable TimestampOffset findInBatch(HeaderWalk walk, long timestamp, long start, long end)
+    private @Nullable TimestampOffset findInBatch(HeaderWalk walk, long newest, long timestamp, long start, long end)
             throws StorageException {
         ByteBuf batch = reads.read(Math.max(start, walk.offset()), 1, Long.MAX_VALUE, UnpooledByteBufAllocator.DEFAULT);
         try {
@@ -97,9 +101,7 @@ final class TimeLookup {
             } catch (InvalidBatchException unreadable) {
                 // nobody can read its records; one of them is said to be new enough
                 long first = Math.max(start, walk.offset());
-                return first < end
-                        ? new TimestampOffset(first, BatchHeader.maxTimestamp(walk.header(), walk.at()), epoch)
-                        : null;
+                return first < end ? new TimestampOffset(first, newest, epoch) : null;
             }
         } finally {
             batch.release();
