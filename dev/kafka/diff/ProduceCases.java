@@ -96,9 +96,9 @@ final class ProduceCases extends Cases {
         say("compacted without key", () -> produce(compacted, batch("a")));
         say("compacted with some keys", () -> produce(compacted, MemoryRecords.withRecords(
                 Compression.NONE, new SimpleRecord(NOW, bytes("k"), bytes("v")), new SimpleRecord(NOW, null, bytes("v")))));
-        String odd = topic("odd");
         say("produce with transactional id", () -> wire.askLeader(
-                odd, 11, produce(odd, Uuid.ZERO_UUID, 0, -1, batch("a")).setTransactionalId("t")));
+                topic, 11, produce(topic, Uuid.ZERO_UUID, 0, -1, batch("a")).setTransactionalId("t")));
+        String odd = topic("odd");
         say("batch with rubbish inside", () -> produce(odd, changed(batch("abcdefgh"), 61, -1, true)));
         say("batch begins at 5", () -> produce(
                 odd, MemoryRecords.withRecords(5L, Compression.NONE, records(NOW, "a", "b"))));
@@ -168,8 +168,9 @@ final class ProduceCases extends Cases {
         long other = producer();
         say("sequence of unknown producer, from 5", () -> produce(topic, idempotent(other, 0, 5, "a")));
         say("sequence of unknown producer, goes on", () -> produce(topic, idempotent(other, 0, 6, "a")));
+        String acks = topic("sequence-acks");
         say("sequence without waiting for all replicas", () ->
-                wire.askLeader(topic, 11, produce(topic, Uuid.ZERO_UUID, 0, 1, idempotent(producer(), 0, 0, "a"))));
+                wire.askLeader(acks, 11, produce(acks, Uuid.ZERO_UUID, 0, 1, idempotent(producer(), 0, 0, "a"))));
         for (String name : Arrays.asList("", "t")) {
             say("producer id for transactional id '" + name + "'", () -> wire.ask(
                     4,

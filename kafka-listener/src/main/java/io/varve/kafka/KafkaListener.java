@@ -95,8 +95,8 @@ public final class KafkaListener implements AutoCloseable {
         return apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis))
                 .serve(ApiKeys.METADATA, 0, 13, new Metadata(node, listener, creator))
                 // Older versions are told, and refused: one client sends everything uncompressed otherwise.
-                .serve(ApiKeys.PRODUCE, 0, 13, new Produce(node))
-                .serve(ApiKeys.FETCH, 4, 17, new Fetch(node))
+                .serve(ApiKeys.PRODUCE, 0, 13, new Produce(node, listener))
+                .serve(ApiKeys.FETCH, 4, 17, new Fetch(node, listener))
                 .serve(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsets(node))
                 .serve(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, new EpochEnds(node))
                 .serve(ApiKeys.DESCRIBE_PRODUCERS, 0, 0, new DescribeProducers(node))

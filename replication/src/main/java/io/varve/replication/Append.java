@@ -10,10 +10,22 @@ import io.varve.storage.Chunk;
  *     refuses
  * @param leaderEpoch that the producer believes in, or {@link #ANY_EPOCH}
  * @param deadlineNanos on the clock of {@link System#nanoTime()}; before it an append may be refused as late, after it the answer is INDETERMINATE
+ * @param resumesSequence whether a producer that the partition does not know may begin at this batch's sequence; the caller has established that the
+ *     producer is not new and has no earlier batch outstanding (P40)
  */
-public record Append(Chunk chunk, Acks acks, int leaderEpoch, long deadlineNanos, AppendCompletion completion) {
+public record Append(
+        Chunk chunk,
+        Acks acks,
+        int leaderEpoch,
+        long deadlineNanos,
+        AppendCompletion completion,
+        boolean resumesSequence) {
     /** Epochs begin at 1. */
     public static final int ANY_EPOCH = 0;
+
+    public Append(Chunk chunk, Acks acks, int leaderEpoch, long deadlineNanos, AppendCompletion completion) {
+        this(chunk, acks, leaderEpoch, deadlineNanos, completion, false);
+    }
 
     /** Refuses: gives the chunk back and answers that nothing was applied. */
     public void reject(RejectReason reason, String message) {

@@ -36,7 +36,9 @@ import io.varve.node.data.AppendGate;
 import io.varve.node.data.ByteBudget;
 import io.varve.node.data.ConsumeGrpcService;
 import io.varve.node.data.DataLimits;
+import io.varve.node.data.DataObservers;
 import io.varve.node.data.DataPlane;
+import io.varve.node.data.DeletedTopics;
 import io.varve.node.data.ForwardGrpcService;
 import io.varve.node.data.ForwardedCalls;
 import io.varve.node.data.KafkaRecords;
@@ -48,6 +50,7 @@ import io.varve.node.data.RecordGrpcService;
 import io.varve.node.groups.GroupGrpcService;
 import io.varve.node.http.NodeHealth;
 import io.varve.node.metrics.NodeMetrics;
+import io.varve.node.metrics.RefusedBatchMetrics;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.proto.Release;
@@ -124,7 +127,10 @@ final class ServicesStep implements NodeStep {
                 config.memory().maxBatchBytes());
         GroupGrpcService groupCalls = groups.service(plane.lookup(), elsewhere);
         ClusterGrpcService cluster = cluster(source, leaders, groupCalls);
-        ProducerIds producerIds = producerIds();
+        ProducerIdBlocks idBlocks = new ProducerIdBlocks(this::allocateProducerIds);
+        ProducerIds producerIds = producerIds(idBlocks);
+        DeletedTopics deleted = new DeletedTopics(idBlocks::retireBelow);
+        source.listen(deleted);
         set = new ServiceSet(
                 topics,
                 configs(source),
@@ -147,7 +153,7 @@ final class ServicesStep implements NodeStep {
                 config.identity().id(),
                 base.data().directory().identity().clusterId(),
                 source::image,
-                new KafkaRecords(plane, producerIds),
+                new KafkaRecords(plane, producerIds, deleted),
                 new KafkaAdministration(set, this::ownDisk, base.threads().calls()),
                 groups.coordinator(),
                 groups::ready,
@@ -304,7 +310,7 @@ final class ServicesStep implements NodeStep {
                 base.threads().calls(),
                 PooledByteBufAllocator.DEFAULT,
                 DataLimits.forBatchesUpTo(config.memory().maxBatchBytes()),
-                metrics.times());
+                new DataObservers(metrics.times(), new RefusedBatchMetrics(metrics.registry())));
     }
 
     /** Appends are taken as far as the disk lets them. */
@@ -326,8 +332,7 @@ final class ServicesStep implements NodeStep {
         return base.controller().controller().allocateProducerIds(self.nodeId(), self.brokerEpoch());
     }
 
-    private ProducerIds producerIds() {
-        ProducerIdBlocks blocks = new ProducerIdBlocks(this::allocateProducerIds);
+    private static ProducerIds producerIds(ProducerIdBlocks blocks) {
         return () -> blocks.next().handle((id, failure) -> {
             if (failure != null) {
                 throw ApiErrors.toAnswer(failure);

@@ -18,6 +18,7 @@ public final class ProducerIdBlocks {
     private final Supplier<CompletableFuture<ProducerIds>> allocate;
     private final Queue<CompletableFuture<Long>> waiting = new ArrayDeque<>(); // guarded by this
     private boolean allocating; // guarded by this
+    private long lowest; // guarded by this
     private long next; // guarded by this
     private long end; // exclusive; guarded by this. Invariant: next <= end
 
@@ -43,6 +44,12 @@ public final class ProducerIdBlocks {
         return id;
     }
 
+    /** Gives out no id below this one from now on, also of a block that has not arrived yet. */
+    public synchronized void retireBelow(long id) {
+        lowest = Math.max(lowest, id);
+        next = Math.min(end, Math.max(next, lowest));
+    }
+
     private void requestBlock() {
         var unused = allocate.get().whenComplete((block, failure) -> {
             if (failure != null) {
@@ -57,8 +64,8 @@ public final class ProducerIdBlocks {
         Map<CompletableFuture<Long>, Long> served = new LinkedHashMap<>();
         boolean more;
         synchronized (this) {
-            next = block.first();
             end = block.first() + block.count();
+            next = Math.min(end, Math.max(block.first(), lowest));
             while (next < end && !waiting.isEmpty()) {
                 served.put(waiting.remove(), next++);
             }

@@ -58,7 +58,8 @@ final class BatchIntake {
             return;
         }
         long deadline = System.nanoTime() + timeoutNanos(batch.timeoutMs());
-        partition.append(new Append(Chunk.of(bytes), acks, batch.leaderEpoch(), deadline, completion));
+        partition.append(new Append(
+                Chunk.of(bytes), acks, batch.leaderEpoch(), deadline, completion, options.resumesSequence()));
     }
 
     private @Nullable Error check(Partition partition, ProduceBatch batch, AppendOptions options) {

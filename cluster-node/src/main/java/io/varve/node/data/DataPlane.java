@@ -12,7 +12,6 @@ import java.util.concurrent.Executor;
  * @param workers the event loops of the connections; also the timers of streams
  * @param answers frames the answers of unary calls; may be the executor that these calls run on
  * @param allocator of received batches
- * @param times hears how long batches and reads took
  */
 public record DataPlane(
         PartitionLookup lookup,
@@ -22,4 +21,13 @@ public record DataPlane(
         Executor answers,
         ByteBufAllocator allocator,
         DataLimits limits,
-        DataTimes times) {}
+        DataObservers observers) {
+
+    DataTimes times() {
+        return observers.times();
+    }
+
+    RefusedBatches refusals() {
+        return observers.refusals();
+    }
+}

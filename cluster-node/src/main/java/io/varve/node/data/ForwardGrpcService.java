@@ -27,6 +27,10 @@ import java.util.stream.Stream;
  * between nodes. *Thread-safe.*
  */
 public final class ForwardGrpcService extends ForwardServiceGrpc.ForwardServiceImplBase {
+    /** Only the node that the client called knows the client. That node also counts the refusals that it is told of. */
+    private static final RefusedBatches.Sender FORWARDED =
+            new RefusedBatches.Sender(RefusedBatches.Path.GRPC_UNARY, "", "another node");
+
     private final DataPlane plane;
     private final RecordCalls calls;
     private final RecordDeletions deletions;
@@ -45,7 +49,7 @@ public final class ForwardGrpcService extends ForwardServiceGrpc.ForwardServiceI
     public void forwardAppend(ForwardAppendRequest request, StreamObserver<ForwardAppendResponse> observer) {
         AppendRequest append = request.getRequest();
         CompletableFuture<ForwardAppendResponse> answer = onCallThread(
-                        arrivals.await(append.getTopic(), append.getPartition()), () -> calls.append(append))
+                        arrivals.await(append.getTopic(), append.getPartition()), () -> calls.append(append, FORWARDED))
                 .thenCompose(Function.identity())
                 .thenApply(appended ->
                         ForwardAppendResponse.newBuilder().setResponse(appended).build());

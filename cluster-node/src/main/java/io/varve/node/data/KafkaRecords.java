@@ -8,6 +8,7 @@ import io.varve.replication.AppendCompletion;
 import io.varve.replication.AppendResult;
 import io.varve.replication.Partition;
 import io.varve.transport.ProduceBatch;
+import java.net.InetAddress;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -21,14 +22,18 @@ public final class KafkaRecords implements Records {
     private final DataTimes times;
     private final BatchIntake intake;
     private final ProducerIds producerIds;
+    private final DeletedTopics deleted;
+    private final RefusedBatches refusals;
 
-    public KafkaRecords(DataPlane plane, ProducerIds producerIds) {
+    public KafkaRecords(DataPlane plane, ProducerIds producerIds, DeletedTopics deleted) {
         this.lookup = plane.lookup();
         this.gate = plane.gate();
         this.budget = plane.budget();
         this.times = plane.times();
         this.intake = new BatchIntake(plane);
         this.producerIds = producerIds;
+        this.deleted = deleted;
+        this.refusals = plane.refusals();
     }
 
     @Override
@@ -56,6 +61,17 @@ public final class KafkaRecords implements Records {
                     budget.give(size);
                     refused.accept(why);
                 });
+    }
+
+    @Override
+    public void refused(String clientId, InetAddress host, String reason, String detail) {
+        refusals.refused(
+                new RefusedBatches.Sender(RefusedBatches.Path.KAFKA, clientId, host.getHostAddress()), reason, detail);
+    }
+
+    @Override
+    public boolean wasDeletedAfter(String topic, long producerId) {
+        return deleted.wasDeletedAfter(topic, producerId);
     }
 
     @Override

@@ -75,7 +75,8 @@ final class PendingBatch implements AppendCompletion {
                 .build();
     }
 
-    private Error failure() {
+    /** Why it was not appended, or may not have been. */
+    Error failure() {
         if (error != null) {
             return error;
         }

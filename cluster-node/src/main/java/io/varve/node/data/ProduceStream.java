@@ -41,6 +41,8 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
     private final ByteBudget budget;
     private final DataLimits limits;
     private final DataTimes times;
+    private final RefusedBatches refusals;
+    private final RefusedBatches.Sender sender;
     private final StreamLoop<PendingBatch> mailbox;
     private final StallWatch stall;
     private final Queue<PendingBatch> unsent = new ArrayDeque<>();
@@ -66,6 +68,8 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
         this.budget = plane.budget();
         this.limits = plane.limits();
         this.times = plane.times();
+        this.refusals = plane.refusals();
+        this.sender = refusals.caller(RefusedBatches.Path.GRPC_STREAM);
         this.mailbox = new StreamLoop<>(plane.workers(), this::drain);
         this.stall = new StallWatch(mailbox, limits.stallTimeout(), this::disconnect);
         this.onEnd = () -> onEnd.ended(this);
@@ -91,9 +95,11 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
         }
         if (batch.number() != nextNumber) {
             batch.release();
+            String problem = "batch number " + batch.number() + ", expected " + nextNumber;
+            refusals.failed(sender, StatusMapper.refused(ErrorReason.ERROR_REASON_INVALID_REQUEST, problem));
             close(ErrorReasons.error(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "batch number " + batch.number() + ", expected " + nextNumber,
+                    problem,
                     "number the batches of a stream 1, 2, 3, ...",
                     Outcome.OUTCOME_INDETERMINATE,
                     Map.of()));
@@ -152,6 +158,8 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
         for (PendingBatch done = mailbox.poll(); done != null; done = mailbox.poll()) {
             if (done.isAppended()) {
                 times.appended(now - done.arrivedNanos());
+            } else {
+                refusals.failed(sender, done.failure());
             }
             inFlight--;
             inFlightBytes -= done.sizeBytes();

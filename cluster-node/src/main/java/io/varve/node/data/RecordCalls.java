@@ -44,10 +44,10 @@ final class RecordCalls {
         appends.refuseWithoutKey(request, topic);
     }
 
-    /** Within the deadline of the current context. */
-    CompletableFuture<AppendResponse> append(AppendRequest request) {
+    /** Within the deadline of the current context. Reports only those refusals that the response cannot carry. */
+    CompletableFuture<AppendResponse> append(AppendRequest request, RefusedBatches.Sender sender) {
         try {
-            return appends.append(request);
+            return appends.append(request, error -> plane.refusals().failed(sender, error));
         } catch (StatusRuntimeException refusal) {
             return CompletableFuture.failedFuture(refusal);
         }

@@ -33,31 +33,45 @@ public final class RecordGrpcService extends RecordServiceGrpc.RecordServiceImpl
 
     @Override
     public void append(AppendRequest request, StreamObserver<AppendResponse> observer) {
-        Rights caller = Rights.current();
-        refuseWhileAhead(caller, caller.produced(0));
-        int waitMillis = caller.produced(request.getSerializedSize());
+        RefusedBatches.Sender sender = plane.refusals().caller(RefusedBatches.Path.GRPC_UNARY);
         UnaryAnswers.send(
-                append(request)
-                        .thenApply(done -> done.toBuilder()
-                                .setThrottleMs(Math.max(done.getThrottleMs(), waitMillis))
-                                .build()),
+                appendWithinQuota(request, sender).whenComplete((done, failure) -> {
+                    if (failure != null) {
+                        ErrorReasons.fromThrowable(failure)
+                                .ifPresent(error -> plane.refusals().failed(sender, error));
+                    }
+                }),
                 observer,
                 plane.answers());
     }
 
-    private CompletableFuture<AppendResponse> append(AppendRequest request) {
+    private CompletableFuture<AppendResponse> appendWithinQuota(AppendRequest request, RefusedBatches.Sender sender) {
+        Rights caller = Rights.current();
+        try {
+            refuseWhileAhead(caller, caller.produced(0));
+        } catch (StatusRuntimeException refusal) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        int waitMillis = caller.produced(request.getSerializedSize());
+        return append(request, sender)
+                .thenApply(done -> done.toBuilder()
+                        .setThrottleMs(Math.max(done.getThrottleMs(), waitMillis))
+                        .build());
+    }
+
+    private CompletableFuture<AppendResponse> append(AppendRequest request, RefusedBatches.Sender sender) {
         LeaderCalls others = leaders;
         PartitionLookup.Topic topic = plane.lookup().topic(request.getTopic());
         boolean forward = !request.hasAllowForward() || request.getAllowForward();
         if (others == null || topic == null || !forward || request.getRecordsCount() == 0) {
-            return calls.append(request);
+            return calls.append(request, sender);
         }
         AppendRequest placed = request.toBuilder()
                 .setPartition(calls.partitionOf(request, topic))
                 .build();
         int leader = others.elsewhere(topic.id(), placed.getPartition());
         if (leader == 0) {
-            return calls.append(placed);
+            return calls.append(placed, sender);
         }
         try {
             calls.refuseWithoutKey(placed, topic);

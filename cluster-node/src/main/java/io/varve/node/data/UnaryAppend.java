@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Makes one batch of the records of an {@code Append} call and appends it. A refusal is a {@link StatusRuntimeException}. *Thread-safe.* */
@@ -59,8 +60,12 @@ final class UnaryAppend {
         this.times = plane.times();
     }
 
-    /** Completes on the partition's loop. */
-    CompletableFuture<AppendResponse> append(AppendRequest request) {
+    /**
+     * Completes on the partition's loop.
+     *
+     * @param unreported is told of a refusal that comes after the response, as it does with acks NONE
+     */
+    CompletableFuture<AppendResponse> append(AppendRequest request, Consumer<Error> unreported) {
         Acks acks = acks(request);
         PartitionLookup.Topic topic = lookup.topic(request.getTopic());
         if (topic == null) {
@@ -80,7 +85,7 @@ final class UnaryAppend {
                     ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
                     "the node has " + budget.takenBytes() + " bytes of unacknowledged batches");
         }
-        return append(partition, request, acks);
+        return append(partition, request, acks, unreported);
     }
 
     /** A compacted topic would keep such a record for ever. */
@@ -98,7 +103,8 @@ final class UnaryAppend {
         }
     }
 
-    private CompletableFuture<AppendResponse> append(Partition partition, AppendRequest request, Acks acks) {
+    private CompletableFuture<AppendResponse> append(
+            Partition partition, AppendRequest request, Acks acks, Consumer<Error> unreported) {
         ByteBuffer batch = batch(request, partition);
         int number = partition.id().partition();
         int size = batch.remaining();
@@ -122,6 +128,8 @@ final class UnaryAppend {
             }
             if (acks != Acks.NONE) {
                 complete(response, partition.id(), kept, result);
+            } else if (result instanceof AppendResult.Rejected rejected) {
+                unreported.accept(StatusMapper.of(rejected));
             }
         }));
         if (acks == Acks.NONE) {

@@ -36,6 +36,20 @@ class ProducerIdBlocksTest {
     }
 
     @Test
+    void shouldGiveOutNoRetiredIdOfAHeldOrArrivingBlock() {
+        var first = blocks.next();
+        asked.get(0).complete(new ProducerIds(0, 1000));
+        assertThat(first.join()).isZero();
+
+        blocks.retireBelow(2000);
+        var second = blocks.next();
+        asked.get(1).complete(new ProducerIds(1000, 1000));
+        asked.get(2).complete(new ProducerIds(2000, 1000));
+
+        assertThat(second.join()).isEqualTo(2000L);
+    }
+
+    @Test
     void shouldFailThoseWhoWaitAndAskAgainForTheNext() {
         var failed = blocks.next();
         asked.get(0).completeExceptionally(new IllegalStateException("no controller"));

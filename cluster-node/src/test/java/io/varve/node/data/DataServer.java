@@ -102,6 +102,9 @@ final class DataServer implements AutoCloseable {
     /** How many more times the leader that a call is passed on to has not heard of the topic. */
     final AtomicInteger unheard = new AtomicInteger();
 
+    /** "PATH REASON" of every refused batch. */
+    final Queue<String> refused = new ConcurrentLinkedQueue<>();
+
     volatile boolean compacted;
     volatile @Nullable String diskFull;
     volatile int throttleMillis;
@@ -147,7 +150,7 @@ final class DataServer implements AutoCloseable {
                     answers,
                     nodeBuffers,
                     setup.limits,
-                    setup.times);
+                    new DataObservers(setup.times, new Refusals()));
             AtomicLong ids = new AtomicLong(1000);
             produce = new ProduceGrpcService(plane, () -> CompletableFuture.completedFuture(ids.getAndIncrement()));
             consume = new ConsumeGrpcService(plane, null);
@@ -166,7 +169,7 @@ final class DataServer implements AutoCloseable {
                                                     answers,
                                                     nodeBuffers,
                                                     setup.limits,
-                                                    setup.times))
+                                                    new DataObservers(setup.times, new Refusals())))
                                             .bindService()))
                     .start();
             channel = newChannel();
@@ -187,6 +190,18 @@ final class DataServer implements AutoCloseable {
                     }
                 }))
                 .toList();
+    }
+
+    private final class Refusals implements RefusedBatches {
+        @Override
+        public Sender caller(RefusedBatches.Path path) {
+            return new Sender(path, "test", "127.0.0.1");
+        }
+
+        @Override
+        public void refused(Sender sender, String reason, String detail) {
+            refused.add(sender.path() + " " + reason);
+        }
     }
 
     private void open(int number, PartitionRuntime runtime) throws Exception {

@@ -70,6 +70,13 @@ class ProduceGrpcServiceTest {
             producer.expect(ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS);
             producer.send(0, Acks.ACKS_LEADER, TestBatch.idempotent(1, (short) 0, 0, 1, 10));
             producer.expect(ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS);
+            assertThat(server.refused)
+                    .containsExactly(
+                            "GRPC_STREAM UNKNOWN_TOPIC_ID",
+                            "GRPC_STREAM UNKNOWN_TOPIC_OR_PARTITION",
+                            "GRPC_STREAM UNKNOWN_TOPIC_OR_PARTITION",
+                            "GRPC_STREAM INVALID_REQUIRED_ACKS",
+                            "GRPC_STREAM INVALID_REQUIRED_ACKS");
             producer.send(DataServer.TOPIC, 0, 0, Acks.ACKS_ALL, -5, good);
             producer.expect(ErrorReason.ERROR_REASON_INVALID_REQUEST);
             producer.send(DataServer.TOPIC, 0, DataServer.EPOCH - 1, Acks.ACKS_ALL, 0, good);

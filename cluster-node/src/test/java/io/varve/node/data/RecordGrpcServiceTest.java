@@ -73,6 +73,25 @@ class RecordGrpcServiceTest {
     }
 
     @Test
+    void shouldReportARefusedAppendOnceAlsoIfItWasForwarded() {
+        try (DataServer server = new DataServer(path)) {
+            RecordServiceBlockingStub stub = RecordServiceGrpc.newBlockingStub(server.channel);
+            AppendRequest request = AppendRequest.newBuilder()
+                    .setTopic(DataServer.NAME)
+                    .addRecords(NewRecord.newBuilder().setValueText("v"))
+                    .build();
+            stub.append(request);
+            server.diskFull = "the disk is full";
+
+            assertThatThrownBy(() -> stub.append(request)).hasMessageContaining("full");
+            server.leads = 2;
+            assertThatThrownBy(() -> stub.append(request)).hasMessageContaining("full");
+
+            assertThat(server.refused).containsExactly("GRPC_UNARY DISK_FULL", "GRPC_UNARY DISK_FULL");
+        }
+    }
+
+    @Test
     void shouldChooseThePartitionByKeyOrInTurn() {
         try (DataServer server = new DataServer(path)) {
             RecordServiceBlockingStub stub = RecordServiceGrpc.newBlockingStub(server.channel);

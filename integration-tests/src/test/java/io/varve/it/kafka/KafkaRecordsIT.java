@@ -8,6 +8,7 @@ import static io.varve.it.kafka.RecordRequests.listOffset;
 import static io.varve.it.kafka.RecordRequests.listed;
 import static io.varve.it.kafka.RecordRequests.produce;
 import static io.varve.it.kafka.RecordRequests.produced;
+import static io.varve.it.kafka.RecordRequests.sequenced;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.client.NewTopic;
@@ -16,7 +17,10 @@ import io.varve.it.process.RunningNode;
 import io.varve.record.BatchHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.CompressionType;
@@ -30,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replays against one node what other clients send when they write and read records. {@code dev/kafka-clients} runs the clients themselves. */
 @Tag("quick")
@@ -128,6 +133,146 @@ class KafkaRecordsIT {
         BatchHeader.setProducer(sent, 0, -1, (short) -1, 0);
 
         assertThat(ask(7, produce(topic, sent)).errorCounts()).containsOnlyKeys(Errors.INVALID_TIMESTAMP);
+    }
+
+    @Test
+    void shouldLetAnOldClientContinueInARecreatedTopicWithoutARetry() throws IOException {
+        long producer = newProducer();
+        assertThat(send(7, producer, 0)).isEqualTo(Errors.NONE);
+        recreateTopic();
+
+        assertThat(send(7, producer, 1)).isEqualTo(Errors.NONE);
+
+        assertThat(send(7, producer, 1)).isEqualTo(Errors.NONE);
+        assertThat(send(7, producer, 3)).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertThat(send(7, producer, 0)).as("it is not in this topic").isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertThat(endOffset()).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {7, 10})
+    void shouldKeepTheOrderOfBatchesThatWereInFlightDuringTheRecreation(int version) throws IOException {
+        long producer = newProducer();
+        assertThat(send(version, producer, 0)).isEqualTo(Errors.NONE);
+        NODE.client().admin().deleteTopic(topic).join();
+        assertThat(send(version, producer, 1)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        NODE.create(NewTopic.of(topic, 1));
+
+        assertThat(send(version, producer, 2)).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+
+        assertThat(send(version, producer, 1)).isEqualTo(Errors.NONE);
+        assertThat(send(version, producer, 2)).isEqualTo(Errors.NONE);
+        assertThat(List.of(storedAt(0).baseSequence(), storedAt(1).baseSequence()))
+                .containsExactly(1, 2);
+    }
+
+    @Test
+    void shouldLetACurrentClientContinueInARecreatedTopicOnceItRetries() throws IOException {
+        long producer = newProducer();
+        recreateTopic();
+
+        assertThat(send(10, producer, 5)).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+        assertThat(send(10, producer, 5)).isEqualTo(Errors.NONE);
+    }
+
+    @Test
+    void shouldMakeANewProducerBeginAtZeroAlsoInARecreatedTopic() throws IOException {
+        newProducer(); // The node now holds a block of ids from before the deletion.
+        recreateTopic();
+        long producer = newProducer();
+
+        assertThat(send(7, producer, 1)).isEqualTo(Errors.UNKNOWN_PRODUCER_ID);
+        assertThat(send(7, producer, 1)).isEqualTo(Errors.UNKNOWN_PRODUCER_ID);
+        assertThat(endOffset()).isZero();
+    }
+
+    /** UNKNOWN_PRODUCER_ID for a batch that it has retried before is fatal to librdkafka. */
+    @Test
+    void shouldAskANewProducerToRetryWhatFollowsItsRefusedFirstBatch() throws IOException {
+        long producer = newProducer();
+        String later = topic + "-later";
+        assertThat(send(7, later, producer, 0)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        NODE.create(NewTopic.of(later, 1));
+
+        assertThat(send(7, later, producer, 1)).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+
+        assertThat(send(7, later, producer, 0)).isEqualTo(Errors.NONE);
+        assertThat(send(7, later, producer, 1)).isEqualTo(Errors.NONE);
+    }
+
+    @Test
+    void shouldDeduplicateAnIdempotentProducerThatAsksForFewerAcks() throws IOException {
+        long producer = newProducer();
+        connection.send(
+                (short) 7, (short) 7, produce(topic, sequenced(producer, 0)).setAcks((short) 0));
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            var result = produced(ask(7, produce(topic, sequenced(producer, 1)).setAcks((short) 1)));
+            assertThat(result.baseOffset()).as("%s", result).isOne();
+        }
+    }
+
+    @Test
+    void shouldAcceptRequestFieldsThatKafkaIgnores() throws IOException {
+        for (short acks : new short[] {1, -1}) {
+            var request = produce(topic, batch(Compression.NONE, System.currentTimeMillis()))
+                    .setAcks(acks)
+                    .setTimeoutMs(0)
+                    .setTransactionalId("unused");
+            assertThat(ask(7, request).errorCounts()).containsOnlyKeys(Errors.NONE);
+        }
+        var withEpochZero = listOffset(topic, -1);
+        withEpochZero.topics().get(0).partitions().get(0).setCurrentLeaderEpoch(0);
+
+        assertThat(listed(ask(4, withEpochZero)).offset()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-1, -1", "-1, 0", "12345, -1", "12345, 0"})
+    void shouldServeAFullFetchWhateverItsSessionId(int sessionId, int epoch) throws IOException {
+        ask(7, produce(topic, batch(Compression.NONE, System.currentTimeMillis())));
+
+        AbstractResponse response =
+                ask(11, fetch(topic, 0).setSessionId(sessionId).setSessionEpoch(epoch));
+
+        assertThat(response.errorCounts()).containsOnlyKeys(Errors.NONE);
+        assertThat(fetched(response).records().sizeInBytes()).isPositive();
+    }
+
+    @Test
+    void shouldCountRefusedBatchesByReason() throws IOException {
+        ByteBuffer damaged = batch(Compression.NONE, 1000);
+        damaged.putInt(BatchHeader.CRC_AT, 0);
+        ask(7, produce(topic, damaged));
+        ask(7, produce(topic, batch(Compression.NONE, 1000)).setAcks((short) 2));
+
+        assertThat(NODE.process().get("/metrics").body())
+                .contains("varve_batches_refused_total{path=\"kafka\",reason=\"CORRUPT_MESSAGE\"} 1.0")
+                .contains("varve_batches_refused_total{path=\"kafka\",reason=\"INVALID_REQUIRED_ACKS\"} 1.0");
+    }
+
+    private void recreateTopic() {
+        NODE.client().admin().deleteTopic(topic).join();
+        NODE.create(NewTopic.of(topic, 1));
+    }
+
+    private long newProducer() throws IOException {
+        AbstractResponse response = ask(4, new InitProducerIdRequestData().setTransactionalId(null));
+        assertThat(response.errorCounts()).containsOnlyKeys(Errors.NONE);
+        return ((InitProducerIdResponseData) response.data()).producerId();
+    }
+
+    private Errors send(int version, long producer, int sequence) throws IOException {
+        return send(version, topic, producer, sequence);
+    }
+
+    private Errors send(int version, String to, long producer, int sequence) throws IOException {
+        return Errors.forCode(produced(ask(version, produce(to, sequenced(producer, sequence))))
+                .errorCode());
+    }
+
+    private long endOffset() throws IOException {
+        return listed(ask(7, listOffset(topic, -1))).offset();
     }
 
     private RecordBatch storedAt(long offset) throws IOException {

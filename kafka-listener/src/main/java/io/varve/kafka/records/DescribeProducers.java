@@ -19,7 +19,7 @@ import org.apache.kafka.common.message.DescribeProducersResponseData.PartitionRe
 import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
 import org.apache.kafka.common.message.DescribeProducersResponseData.TopicResponse;
 
-/** Which idempotent producers write to partitions that this node leads. */
+/** Which idempotent producers write to partitions that this node leads or follows. */
 public final class DescribeProducers implements Handler<DescribeProducersRequestData> {
     private final Topics topics;
 
@@ -48,7 +48,8 @@ public final class DescribeProducers implements Handler<DescribeProducersRequest
 
     private CompletableFuture<?> find(Named topic, PartitionResponse result) {
         Partition partition = topics.here(topic, result.partitionIndex());
-        if (partition == null || partition.status().state() != Role.LEADING) {
+        Role role = partition == null ? null : partition.status().state();
+        if (partition == null || (role != Role.LEADING && role != Role.FOLLOWING)) {
             result.setErrorCode(topic.whyMissing(result.partitionIndex()).code());
             return CompletableFuture.completedFuture(null);
         }

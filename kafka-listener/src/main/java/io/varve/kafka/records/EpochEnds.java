@@ -80,7 +80,7 @@ public final class EpochEnds implements Handler<OffsetForLeaderEpochRequestData>
         if (status.state() != Role.LEADING) {
             return Errors.NOT_LEADER_OR_FOLLOWER;
         }
-        if (believedEpoch < 0 || believedEpoch == status.leaderEpoch()) {
+        if (believedEpoch <= 0 || believedEpoch == status.leaderEpoch()) { // Epochs begin at 1, so 0 means none.
             return Errors.NONE;
         }
         return believedEpoch < status.leaderEpoch() ? Errors.FENCED_LEADER_EPOCH : Errors.UNKNOWN_LEADER_EPOCH;

@@ -19,7 +19,6 @@ import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
-import org.apache.kafka.common.message.FetchResponseData.LeaderIdAndEpoch;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -57,6 +56,7 @@ final class FetchSession implements KafkaConnection.State {
 
     private final KafkaConnection connection;
     private final Topics topics;
+    private final LeaderHints hints;
     private final Map<Place, FetchPosition> positions = new HashMap<>();
     private @Nullable Call open;
     private FetchRequestData request = new FetchRequestData();
@@ -69,13 +69,14 @@ final class FetchSession implements KafkaConnection.State {
     private long turnBytes; // that partitions of the request have, or are about to get
     private boolean crowded; // some of them have to wait for their turn
 
-    FetchSession(KafkaConnection connection, Topics topics) {
+    FetchSession(KafkaConnection connection, Topics topics, LeaderHints hints) {
         this.connection = connection;
         this.topics = topics;
+        this.hints = hints;
     }
 
     void fetch(Call call, FetchRequestData wanted) {
-        if (wanted.sessionId() != 0 || wanted.sessionEpoch() > 0) {
+        if (wanted.sessionEpoch() > 0) { // Epochs 0 and -1 mean a full fetch, whatever the session id.
             call.answer(new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
             return;
         }
@@ -220,6 +221,10 @@ final class FetchSession implements KafkaConnection.State {
             for (Asked one : asked.get(i)) {
                 PartitionData data = numbers(one, call.version());
                 topic.partitions().add(data);
+                if (data.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()
+                        || data.errorCode() == Errors.FENCED_LEADER_EPOCH.code()) {
+                    hints.add(answer, data, one.topic.id(), call.version());
+                }
                 StoredRecords records = one.position == null || data.errorCode() != Errors.NONE.code()
                         ? null
                         : one.position.take(Math.min(left, one.wanted.partitionMaxBytes()), empty);
@@ -254,11 +259,6 @@ final class FetchSession implements KafkaConnection.State {
                     .setEndOffset(one.position.truncatedTo()));
         } else {
             data.setErrorCode(error.code());
-            if (version >= 12 && (error == Errors.NOT_LEADER_OR_FOLLOWER || error == Errors.FENCED_LEADER_EPOCH)) {
-                topics.leader(one.topic.id(), one.wanted.partition())
-                        .ifPresent(now -> data.setCurrentLeader(
-                                new LeaderIdAndEpoch().setLeaderId(now.leader()).setLeaderEpoch(now.leaderEpoch())));
-            }
         }
         return data;
     }

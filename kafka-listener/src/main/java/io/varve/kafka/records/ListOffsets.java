@@ -62,7 +62,8 @@ public final class ListOffsets implements Handler<ListOffsetsRequestData> {
             return CompletableFuture.completedFuture(null);
         }
         int epoch = partition.status().leaderEpoch();
-        if (asked.currentLeaderEpoch() >= 0 && asked.currentLeaderEpoch() != epoch) {
+        // Epochs begin at 1. A client that leaves the field at 0 works on a new Kafka topic, so 0 means none.
+        if (asked.currentLeaderEpoch() > 0 && asked.currentLeaderEpoch() != epoch) {
             result.setErrorCode(
                     (asked.currentLeaderEpoch() < epoch ? Errors.FENCED_LEADER_EPOCH : Errors.UNKNOWN_LEADER_EPOCH)
                             .code());

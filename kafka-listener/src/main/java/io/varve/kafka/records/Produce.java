@@ -10,44 +10,59 @@ import io.varve.kafka.port.AppendOptions;
 import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.port.Records;
 import io.varve.kafka.records.Topics.Named;
+import io.varve.kafka.records.UnacknowledgedBatches.Order;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
+import io.varve.metadata.topic.TopicNames;
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Acks;
-import io.varve.proto.v1.Error;
 import io.varve.proto.v1.Operation;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.Partition;
+import io.varve.replication.RejectReason;
 import io.varve.transport.ProduceBatch;
-import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
-import org.apache.kafka.common.message.ProduceResponseData.LeaderIdAndEpoch;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponseCollection;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.LegacyRecord;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.jspecify.annotations.Nullable;
 
 /** Takes batches to their partitions, and answers when all of a request have their result. *Thread-safe.* */
 public final class Produce implements Handler<ProduceRequestData> {
     /**
-     * The last version of KafkaJS and of kafka-go's {@code Conn}. Their max timestamp can be plausible and still too low: KafkaJS considers only the
-     * records that the application gave a timestamp, and kafka-go takes that of the last record.
+     * The last version of KafkaJS and of kafka-go's {@code Conn}, which need two allowances. Their max timestamp can be plausible and still too low:
+     * KafkaJS considers only the records that the application gave a timestamp, and kafka-go takes that of the last record. And KafkaJS can drop records
+     * when it retries a request, so it must not be asked to retry.
      */
     private static final short LAST_LEGACY_VERSION = 7;
 
+    // Positions in a batch's header.
+    private static final int PRODUCER_ID_AT = 43;
+    private static final int PRODUCER_EPOCH_AT = 51;
+    private static final int BASE_SEQUENCE_AT = 53;
+
+    /** Stands for the node's default timeout. */
+    private static final int DEFAULT_TIMEOUT = 0;
+
     private final Records records;
     private final Topics topics;
+    private final LeaderHints hints;
+    private final UnacknowledgedBatches unacknowledged = new UnacknowledgedBatches();
 
-    public Produce(KafkaNode node) {
+    public Produce(KafkaNode node, String listener) {
         this.records = node.records();
         this.topics = new Topics(node);
+        this.hints = new LeaderHints(node.image(), listener);
     }
 
     @Override
@@ -56,13 +71,11 @@ public final class Produce implements Handler<ProduceRequestData> {
             case 0 -> Acks.ACKS_NONE;
             case 1 -> Acks.ACKS_LEADER;
             case -1 -> Acks.ACKS_ALL;
-            default ->
-                throw Errors.INVALID_REQUIRED_ACKS.exception("acks " + request.acks() + " is none of 0, 1, -1 for all");
+            default -> Acks.ACKS_UNSPECIFIED;
         };
-        if (request.transactionalId() != null) {
-            throw Errors.INVALID_REQUEST.exception("there are no transactions here");
-        }
-        Answer answer = new Answer(call, acks, Math.max(1, request.timeoutMs()));
+        // In Kafka the timeout limits only the wait for other replicas.
+        int timeoutMs = acks == Acks.ACKS_ALL && request.timeoutMs() > 0 ? request.timeoutMs() : DEFAULT_TIMEOUT;
+        Answer answer = new Answer(call, acks, timeoutMs);
         for (TopicProduceData topic : request.topicData()) {
             answer.take(topic);
         }
@@ -70,8 +83,8 @@ public final class Produce implements Handler<ProduceRequestData> {
     }
 
     /**
-     * Whoever sends anything else does it on purpose. Were it called damaged on its way, clients would send it again and again. A length that is none at
-     * all is left to those who look for damage.
+     * Anything else is reported as INVALID_RECORD, not as CORRUPT_MESSAGE: clients retry the latter, and a wrong format will not get better. An impossible
+     * length is left to the check for damage.
      */
     private static boolean isOneBatch(ByteBuf bytes) {
         int size = bytes.readableBytes();
@@ -84,7 +97,26 @@ public final class Produce implements Handler<ProduceRequestData> {
                         && bytes.getByte(bytes.readerIndex() + MAGIC_OFFSET) == RecordBatch.MAGIC_VALUE_V2);
     }
 
-    /** What becomes of one request. Each partition's part is written by whoever completes it, before it counts as done. */
+    /** One partition of a request, with its part of the response. */
+    private record Target(Named topic, String name, PartitionProduceResponse result) {}
+
+    /**
+     * What is known of an idempotent producer's batch in case the partition does not know the producer (P40).
+     *
+     * @param mayResume whether the producer may be continuing a sequence that it began in a deleted topic of this name
+     */
+    private record Sequenced(UnacknowledgedBatches.Batch batch, Order order, boolean mayResume) {
+        boolean resumes(short version) {
+            return mayResume && (order == Order.RETRY || (order == Order.FIRST && version <= LAST_LEGACY_VERSION));
+        }
+
+        /** Whether the partition will accept it when the client retries in order. */
+        boolean isWorthRetrying() {
+            return mayResume || order == Order.FOLLOWS;
+        }
+    }
+
+    /** What becomes of one request. Each partition's part is written by the thread that completes it, before it counts as done. */
     private final class Answer {
         private final Call call;
         private final Acks acks;
@@ -106,85 +138,142 @@ public final class Produce implements Handler<ProduceRequestData> {
             TopicProduceResponse results =
                     new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
             message.responses().add(results);
+            String name = named.image() == null ? topic.name() : named.image().name();
             for (PartitionProduceData partition : topic.partitionData()) {
                 PartitionProduceResponse result = new PartitionProduceResponse()
                         .setIndex(partition.index())
                         .setBaseOffset(-1);
                 results.partitionResponses().add(result);
-                ByteBuf batch = partition.records() == null ? null : call.nextBatch();
-                if (batch == null) {
-                    fail(result, named.id(), Errors.INVALID_RECORD, "no records");
-                } else if (!isOneBatch(batch)) {
-                    fail(
-                            result,
-                            named.id(),
-                            Errors.INVALID_RECORD,
-                            "%d bytes are not one batch of format 2".formatted(batch.readableBytes()));
-                } else if (named.image() != null && named.image().internal()) { // whoever leads it
-                    fail(
-                            result,
-                            named.id(),
-                            Errors.INVALID_TOPIC_EXCEPTION,
-                            "topic " + named.image().name()
-                                    + " belongs to the cluster itself, which alone writes to it");
-                } else if (topics.here(named, partition.index()) == null) {
-                    fail(result, named.id(), named.whyMissing(partition.index()), "");
+                take(new Target(named, name, result), partition.records() == null ? null : call.nextBatch());
+            }
+        }
+
+        private void take(Target target, @Nullable ByteBuf batch) {
+            Named named = target.topic();
+            int partition = target.result().index();
+            if (acks == Acks.ACKS_UNSPECIFIED) {
+                refuse(target, Errors.INVALID_REQUIRED_ACKS, "acks must be 0, 1, or -1 for all");
+            } else if (batch == null) {
+                refuse(target, Errors.INVALID_RECORD, "no records");
+            } else if (!isOneBatch(batch)) {
+                refuse(target, Errors.INVALID_RECORD, batch.readableBytes() + " bytes are not one batch of format 2");
+            } else if (named.image() != null && named.image().internal()) { // whoever leads it
+                refuse(
+                        target,
+                        Errors.INVALID_TOPIC_EXCEPTION,
+                        "topic " + target.name() + " belongs to the cluster itself, which alone writes to it");
+            } else {
+                Sequenced sequenced = sequenced(target, batch); // also if it is refused now: the client will retry it
+                if (topics.here(named, partition) == null) {
+                    refuse(target, named.whyMissing(partition), "");
                 } else {
-                    append(named.id(), batch, result);
+                    append(target, batch, sequenced);
                 }
             }
         }
 
-        private void append(UUID topic, ByteBuf batch, PartitionProduceResponse result) {
+        /** Null for a batch without a producer id, and for one that no retry can get appended. */
+        private @Nullable Sequenced sequenced(Target target, ByteBuf batch) {
+            int at = batch.readerIndex();
+            if (batch.readableBytes() < DefaultRecordBatch.RECORD_BATCH_OVERHEAD
+                    || target.topic().isRefused()) {
+                return null;
+            }
+            long producerId = batch.getLong(at + PRODUCER_ID_AT);
+            if (producerId < 0 || target.name().length() > TopicNames.MAX_LENGTH) {
+                return null;
+            }
+            boolean mayResume = records.wasDeletedAfter(target.name(), producerId);
+            var sent = new UnacknowledgedBatches.Batch(
+                    new UnacknowledgedBatches.Key(target.name(), target.result().index(), producerId),
+                    System.identityHashCode(call.connection()),
+                    batch.getShort(at + PRODUCER_EPOCH_AT),
+                    batch.getInt(at + BASE_SEQUENCE_AT));
+            return new Sequenced(sent, unacknowledged.arrived(sent, mayResume), mayResume);
+        }
+
+        private void append(Target target, ByteBuf batch, @Nullable Sequenced sequenced) {
             missing.incrementAndGet();
             int size = batch.readableBytes();
             ByteBuf copy = call.connection().network().allocator().directBuffer(size, size);
             copy.writeBytes(batch);
             quotaMillis = call.permissions().produced(size);
+            // P39: duplicates are recognized only among committed batches, so an idempotent batch waits for the ISR.
+            Acks needed = sequenced == null ? acks : Acks.ACKS_ALL;
             records.append(
-                    new ProduceBatch(0, topic, result.index(), Append.ANY_EPOCH, acks, timeoutMs, copy),
-                    new AppendOptions(call.version() <= LAST_LEGACY_VERSION),
+                    new ProduceBatch(
+                            0, target.topic().id(), target.result().index(), Append.ANY_EPOCH, needed, timeoutMs, copy),
+                    new AppendOptions(
+                            call.version() <= LAST_LEGACY_VERSION,
+                            sequenced != null && sequenced.resumes(call.version())),
                     done -> {
-                        complete(topic, result, done);
+                        complete(target, sequenced, done);
                         oneDone();
                     },
                     refused -> {
-                        refuse(topic, result, refused);
+                        report(ErrorReasons.name(refused.getReason()), refused.getMessage());
+                        fail(target, Codes.notStored(refused.getReason()), refused.getMessage());
                         oneDone();
                     });
         }
 
-        private void complete(UUID topic, PartitionProduceResponse result, AppendResult done) {
+        private void complete(Target target, @Nullable Sequenced sequenced, AppendResult done) {
             if (done instanceof AppendResult.Appended appended) {
-                result.setBaseOffset(appended.baseOffset())
+                target.result()
+                        .setBaseOffset(appended.baseOffset())
                         .setLogAppendTimeMs(appended.logAppendTimeMillis())
                         .setLogStartOffset(appended.logStartOffset());
+                if (sequenced != null) {
+                    unacknowledged.acknowledged(sequenced.batch());
+                }
             } else if (done instanceof AppendResult.Rejected rejected) {
-                fail(result, topic, Codes.notStored(rejected.reason()), rejected.message());
+                report(rejected.reason().name(), rejected.message());
+                if (rejected.reason() == RejectReason.UNKNOWN_PRODUCER_ID
+                        && sequenced != null
+                        && sequenced.isWorthRetrying()) {
+                    // Every client retries this code in order, and knows from it that nothing was stored.
+                    fail(
+                            target,
+                            Errors.NOT_ENOUGH_REPLICAS,
+                            rejected.message() + "; retry from the oldest unacknowledged batch");
+                } else {
+                    fail(target, Codes.notStored(rejected.reason()), rejected.message());
+                }
             } else if (done instanceof AppendResult.Indeterminate unknown) {
-                fail(result, topic, Codes.perhapsStored(unknown.reason()), unknown.message());
+                fail(target, Codes.perhapsStored(unknown.reason()), unknown.message());
             }
         }
 
-        private void refuse(UUID topic, PartitionProduceResponse result, Error refused) {
-            fail(result, topic, Codes.notStored(refused.getReason()), refused.getMessage());
+        /** Refuses a batch that was not handed to the node. */
+        private void refuse(Target target, Errors error, String why) {
+            String topic = target.name().isEmpty() ? "(by id)" : target.name();
+            report(
+                    error.name(),
+                    "partition " + topic + "-" + target.result().index() + ": "
+                            + (why.isEmpty() ? error.message() : why));
+            fail(target, error, why);
         }
 
-        private void fail(PartitionProduceResponse result, UUID topic, Errors error, String why) {
+        private void report(String reason, String detail) {
+            records.refused(call.clientId(), call.host(), reason, detail);
+        }
+
+        private void fail(Target target, Errors error, String why) {
+            PartitionProduceResponse result = target.result();
             failed = true;
             result.setErrorCode(error.code());
             if (call.version() >= 8 && !why.isEmpty()) {
                 result.setErrorMessage(why);
             }
-            Partition here = records.find(topic, result.index());
+            Partition here = records.find(target.topic().id(), result.index());
             if (error == Errors.UNKNOWN_PRODUCER_ID && here != null) {
-                // Java's producers begin anew when they know it, and else repeat the same until they give up.
+                // Java's producer resets its sequences only if it is told the log start offset.
                 result.setLogStartOffset(here.status().positions().logStartOffset());
             }
-            if (call.version() >= 10 && error == Errors.NOT_LEADER_OR_FOLLOWER) {
-                topics.leader(topic, result.index())
-                        .ifPresent(now -> result.setCurrentLeader(
-                                new LeaderIdAndEpoch().setLeaderId(now.leader()).setLeaderEpoch(now.leaderEpoch())));
+            if (error == Errors.NOT_LEADER_OR_FOLLOWER) {
+                synchronized (message) { // Partitions on different loops share the response's endpoints.
+                    hints.add(message, result, target.topic().id(), call.version());
+                }
             }
         }
 

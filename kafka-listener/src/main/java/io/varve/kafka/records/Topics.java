@@ -66,13 +66,4 @@ final class Topics {
     Partition here(Named topic, int partition) {
         return topic.image() == null ? null : node.records().find(topic.id(), partition);
     }
-
-    /** Who leads as far as this node knows; empty if nobody does. */
-    Optional<PartitionImage> leader(UUID topic, int partition) {
-        return node.image()
-                .get()
-                .topic(topic)
-                .flatMap(found -> found.partition(partition))
-                .filter(PartitionImage::hasLeader);
-    }
 }

@@ -152,13 +152,15 @@ public final class Leader {
             return;
         }
         Chunk chunk = append.chunk();
-        SequenceVerdict verdict =
-                producers.check(chunk.producerId(), chunk.producerEpoch(), chunk.baseSequence(), chunk.recordCount());
+        boolean resumes = append.resumesSequence() && !producers.knows(chunk.producerId()); // P40
+        SequenceVerdict verdict = resumes
+                ? SequenceVerdict.NEXT
+                : producers.check(chunk.producerId(), chunk.producerEpoch(), chunk.baseSequence(), chunk.recordCount());
         if (verdict instanceof SequenceVerdict.Next) { // one that was taken before is not judged again
             long bad = badTimestamp(chunk, nowMillis);
             String problem = settings.timestamps().problem(bad, nowMillis);
             if (problem == null) {
-                assignAndStage(append, nowMillis);
+                assignAndStage(append, resumes, nowMillis);
             } else {
                 append.reject(new AppendResult.Rejected(RejectReason.INVALID_TIMESTAMP, says(problem), bad));
             }
@@ -244,7 +246,7 @@ public final class Leader {
         return settings.timestamps().problem(first, nowMillis) == null ? AppendResult.NO_TIME : first;
     }
 
-    private void assignAndStage(Append append, long nowMillis) {
+    private void assignAndStage(Append append, boolean resumes, long nowMillis) {
         Chunk chunk = append.chunk();
         long baseOffset = log.stagedEndOffset();
         long appendTimeMillis = AppendResult.NO_TIME;
@@ -267,6 +269,9 @@ public final class Leader {
         }
         uncommitted.sent(endOffset, sizeBytes);
         producers.append(producerId, producerEpoch, baseSequence, recordCount, baseOffset, nowMillis);
+        if (resumes) {
+            producers.resumedAt(producerId, baseSequence);
+        }
         unanswered
                 .until(append.acks())
                 .add(baseOffset, endOffset, appendTimeMillis, append.deadlineNanos(), append.completion());

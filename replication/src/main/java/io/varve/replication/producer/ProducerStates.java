@@ -27,6 +27,9 @@ import java.util.Map;
  * *Confined to the partition loop* (while it is rebuilt: to the rebuilding thread).
  */
 public final class ProducerStates {
+    /** How many producers are kept however long they are silent. Several clients cannot recover from being forgotten. */
+    static final int SILENT_KEPT = 16;
+
     private static final short VERSION = 1;
     private static final int HEADER_BYTES = Short.BYTES + Integer.BYTES;
     private static final int PRODUCER_BYTES = Long.BYTES + Short.BYTES + Long.BYTES + Byte.BYTES;
@@ -66,6 +69,18 @@ public final class ProducerStates {
                 : outOfOrder(producerId, epoch, baseSequence, state.nextSequence());
     }
 
+    public boolean knows(long producerId) {
+        return byProducer.containsKey(producerId);
+    }
+
+    /** Notes that a producer's first batch here had this sequence, so that an earlier one is refused and not taken for a duplicate (P40). */
+    public void resumedAt(long producerId, int baseSequence) {
+        ProducerState state = byProducer.get(producerId);
+        if (state != null) {
+            state.resumedAt(baseSequence);
+        }
+    }
+
     /** Remembers a batch that got its place in the log. */
     public void append(
             long producerId, short epoch, int baseSequence, int recordCount, long baseOffset, long nowMillis) {
@@ -96,9 +111,22 @@ public final class ProducerStates {
         }
     }
 
-    /** Forgets producers that were silent since before {@code seenBeforeMillis}; far longer ago than any delivery timeout (P41). */
+    /**
+     * Forgets producers that were silent since before {@code seenBeforeMillis}, which is far longer ago than any delivery timeout, except for the
+     * {@link #SILENT_KEPT} of them that wrote last (P41).
+     */
     public void expire(long seenBeforeMillis) {
-        byProducer.values().removeIf(state -> state.lastSeenMillis() < seenBeforeMillis);
+        if (byProducer.size() <= SILENT_KEPT) {
+            return;
+        }
+        // Offsets order them alike on every replica; the times at which they were seen do not.
+        byProducer.entrySet().stream()
+                .filter(entry -> entry.getValue().lastSeenMillis() < seenBeforeMillis)
+                .sorted(Comparator.comparingLong(entry -> -entry.getValue().lastBaseOffset()))
+                .skip(SILENT_KEPT)
+                .map(Map.Entry::getKey)
+                .toList()
+                .forEach(byProducer::remove);
     }
 
     public List<ProducerView> view() {

@@ -147,12 +147,40 @@ class ProducerStatesTest {
     }
 
     @Test
-    void shouldForgetProducersThatWereSilentForLong() {
-        states.append(1, EPOCH, 0, 1, 0, 1_000);
-        states.append(2, EPOCH, 0, 1, 1, 2_000);
+    void shouldForgetLongSilentProducersButForThoseThatWroteLast() {
+        int silent = ProducerStates.SILENT_KEPT + 2;
+        for (int id = 0; id < silent; id++) {
+            states.append(id, EPOCH, 0, 1, id, 1_000);
+        }
+        states.append(silent, EPOCH, 0, 1, silent, 2_000);
+
         states.expire(1_500);
-        assertThat(states.size()).isEqualTo(1);
+
+        assertThat(states.size()).isEqualTo(ProducerStates.SILENT_KEPT + 1);
         assertRefused(states.check(1, EPOCH, 1, 1), RejectReason.UNKNOWN_PRODUCER_ID);
+        assertThat(states.check(2, EPOCH, 1, 1)).isEqualTo(SequenceVerdict.NEXT);
+    }
+
+    @Test
+    void shouldLetAProducerContinueAfterAnySilence() {
+        append(0, 5, 100);
+
+        states.expire(Long.MAX_VALUE);
+
+        assertThat(states.check(PID, EPOCH, 5, 1)).isEqualTo(SequenceVerdict.NEXT);
+        assertRefused(states.check(PID, EPOCH, 6, 1), RejectReason.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    }
+
+    @Test
+    void shouldNotCallABatchBeforeTheResumptionADuplicate() {
+        append(40, 1, 0);
+        states.resumedAt(PID, 40);
+        for (int i = 1; i < 10; i++) {
+            append(40 + i, 1, i);
+        }
+
+        assertRefused(states.check(PID, EPOCH, 39, 1), RejectReason.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertThat(states.check(PID, EPOCH, 40, 1)).isInstanceOf(SequenceVerdict.Forgotten.class);
     }
 
     private void append(int sequence, int records, long offset) {

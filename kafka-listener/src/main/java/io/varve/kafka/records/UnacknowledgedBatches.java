@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.kafka.records;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Remembers the last batch of an idempotent producer for a partition until it is acknowledged. That tells whether the next batch is the producer's oldest
+ * outstanding one, which matters only while the partition may not know the producer (P40). Other batches are not remembered.
+ *
+ * <p><i>Thread-safe.</i> The batches of one connection must arrive in the order in which they were sent.
+ */
+final class UnacknowledgedBatches {
+    /** Entries of producers that gave up are never acknowledged, so all are dropped at this size. */
+    static final int ENTRIES_MAX = 1 << 16;
+
+    /** How a batch relates to the producer's previous one. */
+    enum Order {
+        /** This node knows of no earlier batch that is outstanding. */
+        FIRST,
+        /** An earlier batch has not been acknowledged, and the client may still retry it. */
+        FOLLOWS,
+        /** The client went back to this batch on the same connection. Clients retry in order, so no earlier batch is outstanding. */
+        RETRY
+    }
+
+    /** @param topic its name, which a recreated topic shares with its predecessor */
+    record Key(String topic, int partition, long producerId) {}
+
+    /** @param connection any number that tells the client's connections apart */
+    record Batch(Key key, int connection, short epoch, int sequence) {}
+
+    private final Map<Key, Batch> last = new ConcurrentHashMap<>();
+
+    /** @param mayResume whether the producer may have written to a deleted topic of this name */
+    Order arrived(Batch batch, boolean mayResume) {
+        Batch before = last.get(batch.key());
+        if (before != null || mayResume || batch.sequence() == 0) {
+            if (before == null && last.size() >= ENTRIES_MAX) {
+                last.clear();
+            }
+            last.put(batch.key(), batch);
+        }
+        if (before == null || before.epoch() != batch.epoch()) {
+            return Order.FIRST;
+        }
+        int ahead = (batch.sequence() - before.sequence()) & Integer.MAX_VALUE; // Sequences wrap at 2^31.
+        if (ahead > 0 && ahead <= Integer.MAX_VALUE / 2) {
+            return Order.FOLLOWS;
+        }
+        return before.connection() == batch.connection() ? Order.RETRY : Order.FIRST;
+    }
+
+    void acknowledged(Batch batch) {
+        last.remove(batch.key(), batch);
+    }
+
+    int size() {
+        return last.size();
+    }
+}
