@@ -97,6 +97,15 @@ final class ConfigCases extends Cases {
                 change(TOPIC, topic, false, new Change(SUBTRACT, policy, "delete")) + value(topic, policy));
         say("append to number", () -> change(TOPIC, topic, false, new Change(APPEND, retention, "1")));
         say("set empty list", () -> change(TOPIC, topic, false, new Change(SET, policy, "")) + value(topic, policy));
+        say("set list with spaces", () ->
+                change(TOPIC, topic, false, new Change(SET, policy, "compact, delete")) + value(topic, policy));
+        for (String config : List.of("segment.index.bytes=1024", "segment.index.bytes=3", "preallocate=TRUE", "flush.ms=7",
+                "leader.replication.throttled.replicas=0:1, 1:1", "remote.storage.enable=true", "index.interval.bytes=0")) {
+            String[] parts = config.split("=");
+            say("set " + config, () ->
+                    change(TOPIC, topic, false, new Change(SET, parts[0], parts[1])) + value(topic, parts[0]));
+        }
+        say("describe configs of a group", () -> describe((byte) 32, RUN + "none").results().get(0).errorCode() + "");
         say("replace configs", () -> replace(topic, "max.message.bytes=2000") + value(topic, policy)
                 + value(topic, "max.message.bytes"));
         say("replace configs by unknown one", () -> replace(topic, "no.such=1"));

@@ -55,9 +55,10 @@ final class GroupCases extends Cases {
             say("heartbeat" + of, () -> ask(4, beat(group, MEMBER, 1)));
             say("sync" + of, () -> ask(5, sync(group, MEMBER, 1)));
             say("leave" + of, () -> ask(5, leave(group, MEMBER)));
-            say("delete group" + of, () -> ask(2, new DeleteGroupsRequestData().setGroupsNames(List.of(group))));
+            say("delete group" + of, () ->
+                    wire.askCoordinator(group, 2, new DeleteGroupsRequestData().setGroupsNames(List.of(group))));
             for (int version : new int[] {5, 6}) {
-                say("describe version " + version + of, () -> ask(version, describe(group)));
+                say("describe version " + version + of, () -> wire.askCoordinator(group, version, describe(group)));
             }
             say("describe as new group" + of, () ->
                     ask(1, new ConsumerGroupDescribeRequestData().setGroupIds(List.of(group))));

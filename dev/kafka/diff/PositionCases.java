@@ -44,7 +44,7 @@ final class PositionCases extends Cases {
     }
 
     private String fetch(OffsetFetchRequestGroup of) throws Exception {
-        return wire.askCoordinator(GROUP, 9, new OffsetFetchRequestData().setGroups(List.of(of)));
+        return wire.askCoordinator(of.groupId(), 9, new OffsetFetchRequestData().setGroups(List.of(of)));
     }
 
     private String committed() throws Exception {
@@ -83,7 +83,9 @@ final class PositionCases extends Cases {
         say("committed by ''", () -> fetch(of("", TOPIC, 0)));
         say("committed by unknown group, to require stable ones", () -> wire.askCoordinator(
                 GROUP, 9, new OffsetFetchRequestData().setRequireStable(true).setGroups(List.of(of(GROUP, TOPIC, 0)))));
-        say("commit of '' ", () -> wire.askCoordinator(GROUP, 9, commit("", TOPIC, 0, 5, "")));
+        say("commit of '' ", () -> wire.askCoordinator("", 9, commit("", TOPIC, 0, 5, "")) + fetch(of("", TOPIC, 0)));
+        say("delete group '' with its offsets", () -> // so that the next run finds no such group
+                wire.askCoordinator("", 2, new DeleteGroupsRequestData().setGroupsNames(List.of(""))));
         say("commit of unknown member", () -> wire.askCoordinator(
                 GROUP, 9, commit(GROUP, TOPIC, 0, 5, "").setMemberId("nobody").setGenerationIdOrMemberEpoch(1)));
         say("commit of unknown generation", () ->

@@ -73,8 +73,8 @@ public final class KafkaListener implements AutoCloseable {
             Traffic traffic)
             throws IOException {
         Apis apis = apis(node, name, creator);
-        KafkaConnection.Door door = new KafkaConnection.Door(
-                node.entrance(), name, node::topicName, socket.certificate() != null, mustLogIn);
+        KafkaConnection.Door door =
+                new KafkaConnection.Door(node.entrance(), name, socket.certificate() != null, mustLogIn);
         int frameBytesMax = (int)
                 Math.min(Integer.MAX_VALUE, Math.max(FRAME_BYTES_MIN, (long) maxBatchBytes * BATCHES_PER_REQUEST));
         return new KafkaListener(FrameServer.start(

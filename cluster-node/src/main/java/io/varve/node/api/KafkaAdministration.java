@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.api;
 
+import com.google.protobuf.Message;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.stub.StreamObserver;
@@ -27,12 +28,16 @@ import io.varve.proto.v1.DescribeQuorumRequest;
 import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.ElectLeadersRequest;
 import io.varve.proto.v1.ElectLeadersResponse;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.NodeDisk;
 import java.net.InetAddress;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /** Asks the public services in the name of clients that speak Kafka's protocol. <i>Thread-safe.</i> */
@@ -40,6 +45,12 @@ public final class KafkaAdministration implements Administration {
 
     /** Kafka's clients wait for 30 s: they should hear why before that. */
     private static final long PATIENCE_SECONDS = 25;
+
+    /** The most items that the services take in one call. */
+    private static final int PART_ITEMS = 1000;
+
+    /** The most items of one request: what Kafka's controller changes in one operation. */
+    private static final int ITEMS_MAX = 10_000;
 
     private final ServiceSet services;
     private final Supplier<NodeDisk> disk;
@@ -65,17 +76,26 @@ public final class KafkaAdministration implements Administration {
 
     @Override
     public CompletableFuture<CreateTopicsResponse> createTopics(CreateTopicsRequest request) {
-        return ask(services.topics()::createTopics, request);
+        return askInParts(
+                services.topics()::createTopics,
+                request.getTopicsList(),
+                part -> request.toBuilder().clearTopics().addAllTopics(part).build());
     }
 
     @Override
     public CompletableFuture<DeleteTopicsResponse> deleteTopics(DeleteTopicsRequest request) {
-        return ask(services.topics()::deleteTopics, request);
+        return askInParts(
+                services.topics()::deleteTopics,
+                request.getNamesList(),
+                part -> request.toBuilder().clearNames().addAllNames(part).build());
     }
 
     @Override
     public CompletableFuture<CreatePartitionsResponse> createPartitions(CreatePartitionsRequest request) {
-        return ask(services.topics()::createPartitions, request);
+        return askInParts(
+                services.topics()::createPartitions,
+                request.getTopicsList(),
+                part -> request.toBuilder().clearTopics().addAllTopics(part).build());
     }
 
     @Override
@@ -85,12 +105,21 @@ public final class KafkaAdministration implements Administration {
 
     @Override
     public CompletableFuture<DeleteRecordsResponse> deleteRecords(DeleteRecordsRequest request) {
-        return ask(services.topics()::deleteRecords, request);
+        return askInParts(
+                services.topics()::deleteRecords,
+                request.getPartitionsList(),
+                part -> request.toBuilder()
+                        .clearPartitions()
+                        .addAllPartitions(part)
+                        .build());
     }
 
     @Override
     public CompletableFuture<AlterTopicConfigsResponse> alterConfigs(AlterTopicConfigsRequest request) {
-        return ask(services.configs()::alterTopicConfigs, request);
+        return askInParts(
+                services.configs()::alterTopicConfigs,
+                request.getChangesList(),
+                part -> request.toBuilder().clearChanges().addAllChanges(part).build());
     }
 
     @Override
@@ -100,7 +129,13 @@ public final class KafkaAdministration implements Administration {
 
     @Override
     public CompletableFuture<ElectLeadersResponse> electLeaders(ElectLeadersRequest request) {
-        return ask(services.operators().cluster()::electLeaders, request);
+        return askInParts(
+                services.operators().cluster()::electLeaders,
+                request.getPartitionsList(),
+                part -> request.toBuilder()
+                        .clearPartitions()
+                        .addAllPartitions(part)
+                        .build());
     }
 
     @Override
@@ -111,6 +146,26 @@ public final class KafkaAdministration implements Administration {
     @Override
     public NodeDisk disk() {
         return disk.get();
+    }
+
+    /** Passes the items on in consecutive calls, and concatenates the results. An empty list makes one call. */
+    @SuppressWarnings("unchecked") // A message's builder builds the same class.
+    private <I, Q, A extends Message> CompletableFuture<A> askInParts(
+            BiConsumer<Q, StreamObserver<A>> service, List<I> items, Function<List<I>, Q> request) {
+        if (items.size() > ITEMS_MAX) {
+            return CompletableFuture.failedFuture(new Refusal(ErrorReasons.error(
+                    ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+                    "the request names %d topics or partitions, the most is %d: split it"
+                            .formatted(items.size(), ITEMS_MAX))));
+        }
+        IntFunction<Q> partAt = from -> request.apply(items.subList(from, Math.min(items.size(), from + PART_ITEMS)));
+        CompletableFuture<A> all = ask(service, partAt.apply(0));
+        for (int from = PART_ITEMS; from < items.size(); from += PART_ITEMS) {
+            Q part = partAt.apply(from);
+            all = all.thenCompose(before -> ask(service, part)
+                    .thenApply(more -> (A) before.toBuilder().mergeFrom(more).build()));
+        }
+        return all;
     }
 
     private <Q, A> CompletableFuture<A> ask(BiConsumer<Q, StreamObserver<A>> service, Q request) {

@@ -108,7 +108,8 @@ public final class KafkaPositions {
                         answer -> answer.partitions().addAll(refused.partitions()), () -> answers.add(refused));
     }
 
-    private static OffsetCommitResponseTopic refused(
+    /** The answer for partitions whose offsets are not committed. */
+    public static OffsetCommitResponseTopic refused(
             OffsetCommitRequestTopic topic, List<OffsetCommitRequestPartition> partitions, Errors error) {
         OffsetCommitResponseTopic answer =
                 new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
@@ -131,7 +132,7 @@ public final class KafkaPositions {
                 for (OffsetFetchRequestTopics topic : asked.topics()) {
                     TopicsView.Topic known = groups.topics().topic(KafkaTopics.id(topic.topicId()));
                     if (known == null) {
-                        unknown.add(unknown(topic));
+                        unknown.add(refused(topic, Errors.UNKNOWN_TOPIC_ID));
                     } else {
                         ids.put(known.name(), topic.topicId());
                         request.topics().add(topic.duplicate().setName(known.name()));
@@ -161,14 +162,16 @@ public final class KafkaPositions {
         };
     }
 
-    private static OffsetFetchResponseTopics unknown(OffsetFetchRequestTopics topic) {
-        OffsetFetchResponseTopics answer = new OffsetFetchResponseTopics().setTopicId(topic.topicId());
+    /** The answer for a topic whose offsets are not returned. */
+    public static OffsetFetchResponseTopics refused(OffsetFetchRequestTopics topic, Errors error) {
+        OffsetFetchResponseTopics answer =
+                new OffsetFetchResponseTopics().setName(topic.name()).setTopicId(topic.topicId());
         topic.partitionIndexes()
                 .forEach(partition -> answer.partitions()
                         .add(new org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions()
                                 .setPartitionIndex(partition)
                                 .setCommittedOffset(-1)
-                                .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code())));
+                                .setErrorCode(error.code())));
         return answer;
     }
 

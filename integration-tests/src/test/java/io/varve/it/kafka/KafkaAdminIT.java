@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -28,6 +29,7 @@ import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.ElectionType;
@@ -267,6 +269,43 @@ class KafkaAdminIT {
                         .all(),
                 InvalidRequestException.class,
                 "node.yaml");
+    }
+
+    @Test
+    void shouldAnswerEachOfMoreThanAThousandTopicsInOneRequest() throws Exception {
+        List<String> names =
+                IntStream.rangeClosed(0, 1000).mapToObj(i -> "many-" + i).toList();
+        List<NewTopic> topics =
+                names.stream().map(name -> new NewTopic(name, 1, (short) 1)).toList();
+        get(admin.createTopics(topics, new CreateTopicsOptions().validateOnly(true))
+                .all());
+
+        create("many-1000");
+        Map<String, KafkaFuture<Void>> deleted = admin.deleteTopics(names).topicNameValues();
+        get(of(deleted, "many-1000"));
+        refused(of(deleted, "many-0"), UnknownTopicOrPartitionException.class, "many-0");
+    }
+
+    @Test
+    void shouldKeepOffsetsUnderTheEmptyGroupIdOfOldConsumers() throws Exception {
+        create("unnamed");
+        Map<TopicPartition, OffsetAndMetadata> offsets =
+                Map.of(new TopicPartition("unnamed", 0), new OffsetAndMetadata(7));
+        get(admin.alterConsumerGroupOffsets("", offsets).all());
+        assertThat(get(admin.listConsumerGroupOffsets("").partitionsToOffsetAndMetadata()))
+                .isEqualTo(offsets);
+        get(admin.deleteConsumerGroups(List.of("")).all());
+        assertThat(get(admin.listConsumerGroupOffsets("").partitionsToOffsetAndMetadata()))
+                .isEmpty();
+    }
+
+    @Test
+    void shouldDescribeNoConfigsForResourcesThatHaveNone() throws Exception {
+        assertThat(configs(new ConfigResource(ConfigResource.Type.BROKER_LOGGER, "1"))
+                        .entries())
+                .isEmpty();
+        assertThat(configs(new ConfigResource(ConfigResource.Type.GROUP, "any")).entries())
+                .isEmpty();
     }
 
     @Test

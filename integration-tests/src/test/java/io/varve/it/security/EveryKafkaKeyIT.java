@@ -82,6 +82,7 @@ class EveryKafkaKeyIT {
                     .forEach(api -> served.put(ApiKeys.forId(api.apiKey()), api.maxVersion()));
             System.out.println(served.size() + " keys");
             served.keySet().removeAll(OPEN);
+            served.put(ApiKeys.DELETE_TOPICS, (short) 5); // Version 6 refuses the sample, which has a name and an id.
             for (var api : served.entrySet()) {
                 try (Socket stranger = new Socket("127.0.0.1", node.kafkaPortInTheClear)) {
                     assertThatThrownBy(() -> ask(stranger, api.getKey(), api.getValue()))

@@ -6,11 +6,16 @@ import io.varve.group.GroupSettings;
 import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
+import io.varve.kafka.wire.Rights;
 import io.varve.metadata.image.Endpoint;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.proto.v1.Operation;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
@@ -42,19 +47,30 @@ public final class FindCoordinator implements Handler<FindCoordinatorRequestData
                             .toList()));
             return;
         }
-        call.answer(node.groupsReady().get().handle((ready, failure) -> {
+        Set<String> allowed = keys.stream()
+                .filter(key -> Rights.mayGroup(call, Operation.OPERATION_DESCRIBE, key))
+                .collect(Collectors.toSet());
+        // A client without any permission does not cause the offsets topic to be created.
+        CompletableFuture<Void> ready = allowed.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : node.groupsReady().get();
+        call.answer(ready.handle((none, failure) -> {
             MetadataImage image = node.image().get();
             Brokers brokers = Brokers.of(image, listener);
             return answer(
                     call.version(),
-                    keys.stream().map(key -> find(image, brokers, key)).toList());
+                    keys.stream()
+                            .map(key -> allowed.contains(key)
+                                    ? find(image, brokers, key)
+                                    : refused(
+                                            key,
+                                            Errors.GROUP_AUTHORIZATION_FAILED,
+                                            Errors.GROUP_AUTHORIZATION_FAILED.message()))
+                            .toList());
         }));
     }
 
     private static Coordinator find(MetadataImage image, Brokers brokers, String group) {
-        if (group == null || group.isEmpty()) {
-            return refused(String.valueOf(group), Errors.INVALID_GROUP_ID, "a group's id must not be empty");
-        }
         int leader = image.topic(GroupCoordinator.TOPIC)
                 .flatMap(topic -> topic.partition(GroupSettings.partitionOf(group)))
                 .map(PartitionImage::leader)

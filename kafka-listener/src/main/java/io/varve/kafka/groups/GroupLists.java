@@ -83,6 +83,8 @@ public final class GroupLists {
 
     private void describe(Call call, DescribeGroupsRequestData request) {
         call.answer(each(
+                        call,
+                        Operation.OPERATION_DESCRIBE,
                         request.groups(),
                         group -> groups.read(
                                         GroupSettings.partitionOf(group),
@@ -99,10 +101,15 @@ public final class GroupLists {
 
     private void describeNew(Call call, ConsumerGroupDescribeRequestData request) {
         call.answer(each(
+                        call,
+                        Operation.OPERATION_DESCRIBE,
                         request.groupIds(),
-                        group -> groups.read(
-                                        GroupSettings.partitionOf(group), KafkaPositions.describeNew(List.of(group)))
-                                .thenApply(found -> visible(call, found.get(0))),
+                        group -> group.isEmpty()
+                                ? CompletableFuture.failedFuture(Errors.INVALID_GROUP_ID.exception())
+                                : groups.read(
+                                                GroupSettings.partitionOf(group),
+                                                KafkaPositions.describeNew(List.of(group)))
+                                        .thenApply(found -> visible(call, found.get(0))),
                         (group, error) -> new ConsumerGroupDescribeResponseData.DescribedGroup()
                                 .setGroupId(group)
                                 .setErrorCode(error.code()))
@@ -132,6 +139,8 @@ public final class GroupLists {
 
     private void delete(Call call, DeleteGroupsRequestData request) {
         call.answer(each(
+                        call,
+                        Operation.OPERATION_DELETE,
                         request.groupsNames(),
                         group -> groups.write(group, KafkaPositions.delete(Members.caller(call), group))
                                 .thenApply(found -> found.find(group).duplicate()),
@@ -149,12 +158,16 @@ public final class GroupLists {
     }
 
     private static <A> CompletableFuture<List<A>> each(
-            List<String> ids, Function<String, CompletableFuture<A>> ask, Refusal<A> refusal) {
+            Call call,
+            Operation operation,
+            List<String> ids,
+            Function<String, CompletableFuture<A>> ask,
+            Refusal<A> refusal) {
         return all(ids.stream()
                 .distinct()
-                .map(group -> group.isEmpty()
-                        ? CompletableFuture.completedFuture(refusal.of(group, Errors.INVALID_GROUP_ID))
-                        : ask.apply(group).exceptionally(failure -> refusal.of(group, Codes.error(failure))))
+                .map(group -> Rights.mayGroup(call, operation, group)
+                        ? ask.apply(group).exceptionally(failure -> refusal.of(group, Codes.error(failure)))
+                        : CompletableFuture.completedFuture(refusal.of(group, Errors.GROUP_AUTHORIZATION_FAILED)))
                 .toList());
     }
 

@@ -7,6 +7,7 @@ import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.metadata.access.AccessRule;
 import io.varve.metadata.command.CommandBody.ChangeRules;
+import io.varve.metadata.machine.SecurityCommands;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreateAclsRequestData.AclCreation;
 import org.apache.kafka.common.message.CreateAclsResponseData;
@@ -84,23 +86,50 @@ public final class Acls {
                         principal, host, AclOperation.fromCode(operation), AclPermissionType.fromCode(type)));
     }
 
+    /** An invalid ACL is refused alone; the valid ones are created together. */
     private void create(Call call, CreateAclsRequestData request) {
+        CreateAclsResponseData answer = new CreateAclsResponseData();
         List<AccessRule> added = new ArrayList<>();
+        List<AclCreationResult> pending = new ArrayList<>();
         for (AclCreation one : request.creations()) {
-            added.add(rule(CreateAclsRequest.aclBinding(one)));
+            AclCreationResult result = new AclCreationResult();
+            answer.results().add(result);
+            try {
+                added.add(validRule(one));
+                pending.add(result);
+            } catch (ApiException e) {
+                refuse(result, e);
+            }
+        }
+        if (added.isEmpty()) {
+            call.answer(answer);
+            return;
         }
         call.answer(node.entrance()
                 .change(call.permissions(), new ChangeRules(added, List.of()))
                 .handle((done, failure) -> {
-                    AclCreationResult result = new AclCreationResult();
                     if (failure != null) {
-                        result.setErrorCode(Codes.error(failure).code()).setErrorMessage(Codes.sentence(failure));
+                        pending.forEach(result -> refuse(result, failure));
                     }
-                    return new CreateAclsResponseData()
-                            .setResults(added.stream()
-                                    .map(rule -> result.duplicate())
-                                    .toList());
+                    return answer;
                 }));
+    }
+
+    private static void refuse(AclCreationResult result, Throwable why) {
+        result.setErrorCode(Codes.error(why).code()).setErrorMessage(Codes.sentence(why));
+    }
+
+    private static AccessRule validRule(AclCreation creation) {
+        AccessRule rule;
+        try {
+            rule = rule(CreateAclsRequest.aclBinding(creation));
+        } catch (IllegalArgumentException e) { // ANY or MATCH, which only filters may have
+            throw Errors.INVALID_REQUEST.exception(e.getMessage());
+        }
+        SecurityCommands.problem(rule).ifPresent(why -> {
+            throw Codes.of(why.reason()).exception(why.message() + " (" + why.hint() + ")");
+        });
+        return rule;
     }
 
     private void delete(Call call, DeleteAclsRequestData request) {

@@ -12,15 +12,16 @@ import io.varve.metadata.access.UserImage;
 import io.varve.metadata.access.Verifier;
 import io.varve.metadata.command.CommandBody.SetUser;
 import io.varve.transport.PasswordKeys;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialDeletion;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialUpsertion;
 import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData.AlterUserScramCredentialsResult;
@@ -82,33 +83,34 @@ public final class ScramUsers {
     }
 
     private void alter(Call call, AlterUserScramCredentialsRequestData request) {
-        TreeMap<String, List<Verifier>> added = new TreeMap<>();
-        TreeMap<String, Set<ScramMechanism>> removed = new TreeMap<>();
-        request.deletions()
-                .forEach(one -> removed.computeIfAbsent(one.name(), n -> new TreeSet<>())
-                        .add(mechanism(one.mechanism())));
-        request.upsertions()
-                .forEach(one -> added.computeIfAbsent(one.name(), n -> new ArrayList<>())
-                        .add(verifier(one)));
-        TreeSet<String> names = new TreeSet<>(added.keySet());
+        Map<String, List<ScramCredentialUpsertion>> added =
+                request.upsertions().stream().collect(Collectors.groupingBy(ScramCredentialUpsertion::name));
+        Map<String, List<ScramCredentialDeletion>> removed =
+                request.deletions().stream().collect(Collectors.groupingBy(ScramCredentialDeletion::name));
+        Set<String> names = new TreeSet<>(added.keySet());
         names.addAll(removed.keySet());
         List<CompletableFuture<AlterUserScramCredentialsResult>> results = names.stream()
-                .map(name -> node.entrance()
-                        .change(
-                                call.permissions(),
-                                new SetUser(
-                                        name,
-                                        Optional.empty(),
-                                        added.getOrDefault(name, List.of()),
-                                        removed.getOrDefault(name, Set.of()),
-                                        false,
-                                        !added.containsKey(name)))
+                .map(name -> CompletableFuture.completedFuture(name) // An invalid credential fails only its own user.
+                        .thenApply(user -> command(
+                                user, added.getOrDefault(user, List.of()), removed.getOrDefault(user, List.of())))
+                        .thenCompose(command -> node.entrance().change(call.permissions(), command))
                         .handle((done, failure) -> result(name, failure)))
                 .toList();
         call.answer(CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> new AlterUserScramCredentialsResponseData()
                         .setResults(
                                 results.stream().map(CompletableFuture::join).toList())));
+    }
+
+    private static SetUser command(
+            String name, List<ScramCredentialUpsertion> added, List<ScramCredentialDeletion> removed) {
+        return new SetUser(
+                name,
+                Optional.empty(),
+                added.stream().map(ScramUsers::verifier).toList(),
+                removed.stream().map(one -> mechanism(one.mechanism())).collect(Collectors.toCollection(TreeSet::new)),
+                false,
+                added.isEmpty());
     }
 
     private static AlterUserScramCredentialsResult result(String name, @Nullable Throwable failure) {

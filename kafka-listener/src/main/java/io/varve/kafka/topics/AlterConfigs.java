@@ -5,10 +5,12 @@ import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
+import io.varve.kafka.wire.Rights;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
+import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.TopicConfigChange;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +51,11 @@ public final class AlterConfigs {
      * @param change what the topic's present configs make of the request; throws what the client is told
      */
     private record Wanted(
-            byte type, String name, boolean clearsThrottle, Function<TopicImage, TopicConfigChange> change) {}
+            byte type, String name, boolean clearsThrottle, Function<TopicImage, TopicConfigChange> change) {
+        String key() {
+            return type + ":" + name;
+        }
+    }
 
     private record Result(
             byte type, String name, Errors error, @Nullable String message) {}
@@ -109,8 +115,16 @@ public final class AlterConfigs {
         List<Result> results = new ArrayList<>();
         AlterTopicConfigsRequest.Builder changes =
                 AlterTopicConfigsRequest.newBuilder().setValidateOnly(validateOnly);
+        Set<String> twice = Named.twice(wanted.stream().map(Wanted::key));
         for (Wanted one : wanted) {
             try {
+                Errors denied = Rights.toConfigs(call, Operation.OPERATION_ALTER_CONFIGS, one.type(), one.name());
+                if (denied != Errors.NONE) {
+                    throw denied.exception();
+                }
+                if (twice.contains(one.key())) {
+                    throw Errors.INVALID_REQUEST.exception("resource " + one.name() + " is named twice");
+                }
                 if (one.clearsThrottle()) {
                     results.add(new Result(one.type(), one.name(), Errors.NONE, null));
                     continue;

@@ -5,9 +5,11 @@ import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
+import io.varve.kafka.wire.Rights;
 import io.varve.proto.v1.CreatePartitionsRequest;
 import io.varve.proto.v1.CreatePartitionsResult;
 import io.varve.proto.v1.MorePartitions;
+import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.ReplicaAssignment;
 import java.util.List;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -15,6 +17,7 @@ import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartiti
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
+import org.apache.kafka.common.protocol.Errors;
 
 /** Adds partitions to topics. */
 public final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
@@ -26,22 +29,30 @@ public final class CreatePartitions implements Handler<CreatePartitionsRequestDa
 
     @Override
     public void handle(Call call, CreatePartitionsRequestData request) {
-        if (request.topics().isEmpty()) {
-            call.answer(new CreatePartitionsResponseData());
+        CreatePartitionsResponseData answer = new CreatePartitionsResponseData();
+        CreatePartitionsRequest.Builder wanted =
+                CreatePartitionsRequest.newBuilder().setValidateOnly(request.validateOnly());
+        for (CreatePartitionsTopic topic : request.topics()) {
+            if (Rights.mayTopic(call, Operation.OPERATION_ALTER, topic.name())) {
+                wanted.addTopics(wanted(topic));
+            } else {
+                answer.results()
+                        .add(new CreatePartitionsTopicResult()
+                                .setName(topic.name())
+                                .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code()));
+            }
+        }
+        if (wanted.getTopicsCount() == 0) {
+            call.answer(answer);
             return;
         }
-        CreatePartitionsRequest wanted = CreatePartitionsRequest.newBuilder()
-                .addAllTopics(
-                        request.topics().stream().map(CreatePartitions::wanted).toList())
-                .setValidateOnly(request.validateOnly())
-                .build();
         call.answer(node.administration()
                 .by(call.permissions())
-                .createPartitions(wanted)
-                .thenApply(done -> new CreatePartitionsResponseData()
-                        .setResults(done.getResultsList().stream()
-                                .map(CreatePartitions::result)
-                                .toList())));
+                .createPartitions(wanted.build())
+                .thenApply(done -> {
+                    done.getResultsList().forEach(result -> answer.results().add(result(result)));
+                    return answer;
+                }));
     }
 
     private static MorePartitions wanted(CreatePartitionsTopic topic) {

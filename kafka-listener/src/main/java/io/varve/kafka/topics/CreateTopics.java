@@ -6,10 +6,12 @@ import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.Ids;
+import io.varve.kafka.wire.Rights;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.CreateTopicResult;
 import io.varve.proto.v1.CreateTopicsRequest;
 import io.varve.proto.v1.NewTopic;
+import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.ReplicaAssignment;
 import java.util.Comparator;
 import java.util.List;
@@ -46,6 +48,10 @@ public final class CreateTopics implements Handler<CreateTopicsRequestData> {
                 answer.topics().add(refused(name, Errors.INVALID_REQUEST, "topic " + name + " is named twice")));
         for (CreatableTopic topic : request.topics()) {
             if (twice.contains(topic.name())) {
+                continue;
+            }
+            if (!Rights.mayTopic(call, Operation.OPERATION_CREATE, topic.name())) {
+                answer.topics().add(refused(topic.name(), Errors.TOPIC_AUTHORIZATION_FAILED, null));
                 continue;
             }
             try {

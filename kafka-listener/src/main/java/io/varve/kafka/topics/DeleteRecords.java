@@ -5,9 +5,11 @@ import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
+import io.varve.kafka.wire.Rights;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigs;
 import io.varve.proto.v1.DeleteRecordsRequest;
+import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.RecordsToDelete;
 import io.varve.replication.Partition;
 import io.varve.replication.Role;
@@ -32,8 +34,9 @@ public final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
         DeleteRecordsResponseData answer = new DeleteRecordsResponseData();
         DeleteRecordsRequest.Builder wanted = DeleteRecordsRequest.newBuilder();
         for (DeleteRecordsTopic topic : request.topics()) {
+            boolean isAllowed = Rights.mayTopic(call, Operation.OPERATION_DELETE, topic.name());
             for (DeleteRecordsPartition partition : topic.partitions()) {
-                Errors problem = problem(topic.name(), partition);
+                Errors problem = isAllowed ? problem(topic.name(), partition) : Errors.TOPIC_AUTHORIZATION_FAILED;
                 if (problem == Errors.NONE) {
                     wanted.addPartitions(RecordsToDelete.newBuilder()
                             .setTopic(topic.name())

@@ -6,10 +6,12 @@ import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.Ids;
+import io.varve.kafka.wire.Rights;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.DeleteTopicResult;
 import io.varve.proto.v1.DeleteTopicsRequest;
+import io.varve.proto.v1.Operation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -20,6 +22,7 @@ import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** Deletes topics, which new clients may also name by their ids. */
 public final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
@@ -33,8 +36,10 @@ public final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
     public void handle(Call call, DeleteTopicsRequestData request) {
         MetadataImage image = node.image().get();
         DeleteTopicsResponseData answer = new DeleteTopicsResponseData();
-        List<String> names = new ArrayList<>(request.topicNames());
-        for (DeleteTopicState topic : request.topics()) {
+        List<String> names = new ArrayList<>();
+        List<DeleteTopicState> asked = new ArrayList<>(request.topics());
+        request.topicNames().forEach(name -> asked.add(new DeleteTopicState().setName(name))); // before version 6
+        for (DeleteTopicState topic : asked) {
             boolean byId = !topic.topicId().equals(Uuid.ZERO_UUID);
             Optional<String> name = byId
                     ? image.topic(Ids.ours(topic.topicId())).map(TopicImage::name)
@@ -46,8 +51,10 @@ public final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
                 answer.responses()
                         .add(refused(
                                 topic, Errors.UNKNOWN_TOPIC_ID, "there is no topic with the id " + topic.topicId()));
-            } else {
+            } else if (Rights.mayTopic(call, Operation.OPERATION_DELETE, name.get())) {
                 names.add(name.get());
+            } else { // Answered as it was asked for, so that an id does not reveal its name.
+                answer.responses().add(refused(topic, Errors.TOPIC_AUTHORIZATION_FAILED, null));
             }
         }
         Set<String> twice = Named.twice(names.stream());
@@ -71,7 +78,7 @@ public final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
                 }));
     }
 
-    private static DeletableTopicResult refused(DeleteTopicState topic, Errors error, String why) {
+    private static DeletableTopicResult refused(DeleteTopicState topic, Errors error, @Nullable String why) {
         return new DeletableTopicResult()
                 .setName(topic.name())
                 .setTopicId(topic.topicId())

@@ -5,10 +5,12 @@ import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
+import io.varve.kafka.wire.Rights;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.DescribeNodeConfigsRequest;
+import io.varve.proto.v1.Operation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +37,7 @@ public final class DescribeConfigs implements Handler<DescribeConfigsRequestData
     public void handle(Call call, DescribeConfigsRequestData request) {
         List<CompletableFuture<DescribeConfigsResult>> results = new ArrayList<>();
         for (DescribeConfigsResource asked : request.resources()) {
-            results.add(describe(asked)
+            results.add(describe(call, asked)
                     .exceptionally(failure -> new DescribeConfigsResult()
                             .setErrorCode(Codes.error(failure).code())
                             .setErrorMessage(Codes.sentence(failure)))
@@ -57,10 +59,17 @@ public final class DescribeConfigs implements Handler<DescribeConfigsRequestData
                                 results.stream().map(CompletableFuture::join).toList())));
     }
 
-    private CompletableFuture<DescribeConfigsResult> describe(DescribeConfigsResource asked) {
+    private CompletableFuture<DescribeConfigsResult> describe(Call call, DescribeConfigsResource asked) {
+        Errors denied = Rights.toConfigs(
+                call, Operation.OPERATION_DESCRIBE_CONFIGS, asked.resourceType(), asked.resourceName());
+        if (denied != Errors.NONE) {
+            return CompletableFuture.completedFuture(refused(denied, denied.message()));
+        }
         return switch (ConfigResource.Type.forId(asked.resourceType())) {
             case TOPIC -> CompletableFuture.completedFuture(topic(asked.resourceName()));
             case BROKER -> node(asked.resourceName());
+            // Kafka's tools and UIs ask for these too. None of them has a config here.
+            case BROKER_LOGGER, CLIENT_METRICS, GROUP -> CompletableFuture.completedFuture(new DescribeConfigsResult());
             default ->
                 CompletableFuture.completedFuture(refused(
                         Errors.INVALID_REQUEST,

@@ -11,9 +11,7 @@ import java.util.Deque;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.Supplier;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
@@ -59,7 +57,6 @@ public final class KafkaConnection implements FrameHandler {
     private final Room room;
     private final Traffic traffic;
     private final Login login;
-    private final Function<Uuid, String> topicNames;
     private final Queue<ByteBuf> frames = new ArrayDeque<>(); // not begun
     private final Deque<Call> calls = new ArrayDeque<>(); // begun
     private @Nullable State state;
@@ -73,16 +70,10 @@ public final class KafkaConnection implements FrameHandler {
     /**
      * Who is let in.
      *
-     * @param topicNames by id; empty for none
      * @param isPrivate whether nobody on the way can read along
      * @param mustLogIn whether clients have to say who they are
      */
-    public record Door(
-            Entrance entrance,
-            String listener,
-            Function<Uuid, String> topicNames,
-            boolean isPrivate,
-            boolean mustLogIn) {}
+    public record Door(Entrance entrance, String listener, boolean isPrivate, boolean mustLogIn) {}
 
     public KafkaConnection(FrameConnection connection, Apis apis, Door door, Room room, Traffic traffic) {
         this.connection = connection;
@@ -90,7 +81,6 @@ public final class KafkaConnection implements FrameHandler {
         this.room = room;
         this.traffic = traffic;
         this.login = new Login(door, connection);
-        this.topicNames = door.topicNames();
         connection.schedule(this::closeIfIdle, IDLE_MILLIS);
     }
 
@@ -276,7 +266,7 @@ public final class KafkaConnection implements FrameHandler {
         calls.add(call);
         traffic.begun(api.key().name, batchBytes);
         try {
-            Errors refusal = Needs.refusal(api.key(), request.data(), call.permissions(), topicNames);
+            Errors refusal = Needs.refusal(api.key(), request.data(), call.permissions());
             if (refusal == Errors.NONE) {
                 api.handler().handle(call, request.data());
             } else {

@@ -5,8 +5,10 @@ import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.util.List;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.protocol.Errors;
 
-/** What a client may do, as the set of bits that some answers have. */
+/** What a client may do: to one resource, and as the set of bits that some answers have. */
 public final class Rights {
     private static final List<AclOperation> TOPIC = List.of(
             AclOperation.READ,
@@ -35,6 +37,28 @@ public final class Rights {
             AclOperation.IDEMPOTENT_WRITE);
 
     private Rights() {}
+
+    /** Whether the client has this permission; a denial is audited. */
+    public static boolean mayTopic(Call call, Operation operation, String name) {
+        return call.permissions().may(operation, Resource.RESOURCE_TOPIC, name);
+    }
+
+    /** As {@link #mayTopic}. */
+    public static boolean mayGroup(Call call, Operation operation, String id) {
+        return call.permissions().may(operation, Resource.RESOURCE_GROUP, id);
+    }
+
+    /** The error for a request about the configs of this resource; {@code NONE} if the client has the permission. */
+    public static Errors toConfigs(Call call, Operation operation, byte resourceType, String name) {
+        return switch (ConfigResource.Type.forId(resourceType)) {
+            case TOPIC -> mayTopic(call, operation, name) ? Errors.NONE : Errors.TOPIC_AUTHORIZATION_FAILED;
+            case GROUP -> mayGroup(call, operation, name) ? Errors.NONE : Errors.GROUP_AUTHORIZATION_FAILED;
+            default ->
+                call.permissions().may(operation, Resource.RESOURCE_CLUSTER, Needs.CLUSTER)
+                        ? Errors.NONE
+                        : Errors.CLUSTER_AUTHORIZATION_FAILED;
+        };
+    }
 
     public static int ofTopic(Call call, String name) {
         return bits(call, TOPIC, Resource.RESOURCE_TOPIC, name);

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class KafkaConnectionTest {
     private static final KafkaConnection.Door DOOR =
-            new KafkaConnection.Door(new TestEntrance(), "kafka", id -> "", false, false);
+            new KafkaConnection.Door(new TestEntrance(), "kafka", false, false);
 
     private final EventLoops loops = EventLoops.open("kafka", 1);
     private final List<Call> begun = new CopyOnWriteArrayList<>();

@@ -73,7 +73,7 @@ class LoginTest {
                     served.add(call.permissions().who().principal());
                     call.answer(new HeartbeatResponseData());
                 });
-        KafkaConnection.Door door = new KafkaConnection.Door(entrance, "kafka", id -> "", false, true);
+        KafkaConnection.Door door = new KafkaConnection.Door(entrance, "kafka", false, true);
         server = FrameServer.start(
                 loops,
                 ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),

@@ -207,7 +207,7 @@ public final class SecurityCommands {
     }
 
     private static CommandResult changeRules(Draft draft, ChangeRules c) {
-        var problem = c.added().stream().flatMap(r -> bad(r).stream()).findFirst();
+        var problem = c.added().stream().flatMap(r -> problem(r).stream()).findFirst();
         if (problem.isPresent()) {
             return new Rejected(problem.get());
         }
@@ -281,7 +281,8 @@ public final class SecurityCommands {
                         "logins carry names of ASCII only, without a colon");
     }
 
-    private static Optional<MetadataError> bad(AccessRule rule) {
+    /** Why there can be no such ACL (S2); empty if there can. */
+    public static Optional<MetadataError> problem(AccessRule rule) {
         if (!isPrincipal(rule.principal()) || !HOST.matcher(rule.host()).matches()) {
             return bad(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
