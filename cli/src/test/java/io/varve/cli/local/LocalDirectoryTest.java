@@ -119,7 +119,7 @@ class LocalDirectoryTest {
     void shouldTellEachNodeOfAllVotersUnlessItIsAlone() {
         LocalState three = LocalState.of("id", 3, 7171);
 
-        assertThat(NodeFile.text(three.nodes().get(1), Path.of("/d"), three.voters()))
+        assertThat(NodeFile.text(three.nodes().get(1), Path.of("/d"), three.voters(), true))
                 .contains(
                         "node.id: 2",
                         "peer.bind: 127.0.0.1:7272",
@@ -128,8 +128,21 @@ class LocalDirectoryTest {
                 .contains(
                         "quorum.voters: [\"1@127.0.0.1:7173:7172\", \"2@127.0.0.1:7273:7272\", \"3@127.0.0.1:7373:7372\"]");
         LocalState one = LocalState.of("id", 1, 7171);
-        assertThat(NodeFile.text(one.nodes().get(0), Path.of("/d"), one.voters()))
+        assertThat(NodeFile.text(one.nodes().get(0), Path.of("/d"), one.voters(), true))
                 .doesNotContain("quorum.voters");
+    }
+
+    @Test
+    void shouldReadFromANodesFileWhetherItCreatesTopics() throws IOException {
+        LocalState one = LocalState.of("id", 1, 7171);
+        Path file = root.resolve("node.yaml");
+
+        for (boolean creates : new boolean[] {true, false}) {
+            Files.writeString(file, NodeFile.text(one.nodes().get(0), Path.of("/d"), one.voters(), creates));
+            assertThat(NodeFile.createsTopics(file)).isEqualTo(creates);
+        }
+        assertThat(NodeFile.createsTopics(Files.writeString(file, "node.id: 1\n# auto.create.topics.enable: true\n")))
+                .isFalse();
     }
 
     @Test

@@ -58,7 +58,8 @@ class RelocationTest {
         for (LocalNode node : state.nodes()) {
             Files.createDirectories(local.data(node.id()));
             Files.createFile(local.data(node.id()).resolve("meta.properties"));
-            Files.writeString(local.config(node.id()), NodeFile.text(node, local.data(node.id()), state.voters()));
+            Files.writeString(
+                    local.config(node.id()), NodeFile.text(node, local.data(node.id()), state.voters(), true));
         }
         local.save(state.in(local.root()));
         return local;
