@@ -56,6 +56,7 @@ final class FormatCommand implements Callable<Integer> {
         NodeConfig node = config.load().config();
         Formation formation = InitialVoter.formation(initialVoters, standalone, node.quorum());
         String cluster = clusterId == null ? node.cluster().clusterId() : clusterId;
+        boolean wasFormatted = NodeFormat.isFormatted(node);
         DirectoryIdentity identity = NodeFormat.format(
                 node,
                 cluster.isEmpty() ? Optional.empty() : Optional.of(clusterId(cluster)),
@@ -63,7 +64,8 @@ final class FormatCommand implements Callable<Integer> {
                 ignoreFormatted);
         var out = spec.commandLine().getOut();
         out.printf(
-                "formatted %s: cluster %s, node %d, directory %s, %s%n",
+                "%s %s: cluster %s, node %d, directory %s, %s%n",
+                wasFormatted ? "keeping the existing data in" : "formatted",
                 node.storage().directory(),
                 Uuids.toText(identity.clusterId()),
                 identity.nodeId(),

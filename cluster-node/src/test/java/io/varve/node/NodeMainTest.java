@@ -71,6 +71,23 @@ class NodeMainTest {
     }
 
     @Test
+    void shouldSayFormattedOnlyWhenTheDirectoryWasEmpty() throws Exception {
+        Path data = dir.resolve("data");
+        Path config = Files.writeString(dir.resolve("node.yaml"), "node.id: 1\nstorage.directories: [" + data + "]\n");
+        StringWriter out = new StringWriter();
+
+        for (int start = 0; start < 2; start++) {
+            assertThat(NodeMain.commandLine()
+                            .setOut(new PrintWriter(out, true))
+                            .execute("format", "--config", config.toString(), "--ignore-formatted"))
+                    .isZero();
+        }
+
+        assertThat(out.toString().lines().map(line -> line.substring(0, line.indexOf(": "))))
+                .containsExactly("formatted " + data, "keeping the existing data in " + data);
+    }
+
+    @Test
     void shouldTellItsVersion() {
         StringWriter out = new StringWriter();
         CommandLine node = NodeMain.commandLine().setOut(new PrintWriter(out, true));

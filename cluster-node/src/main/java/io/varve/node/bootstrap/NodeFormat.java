@@ -66,6 +66,16 @@ public final class NodeFormat {
         }
     }
 
+    /** Whether the node's storage directory has an identity already. */
+    public static boolean isFormatted(NodeConfig config) throws StartFailure {
+        Path directory = config.storage().directory();
+        try {
+            return identify(directory).isPresent();
+        } catch (StorageException e) {
+            throw StorageFailures.toStartFailure(directory, e);
+        }
+    }
+
     private static Optional<DirectoryIdentity> identify(Path directory) throws StorageException {
         try {
             return Optional.of(DataDirectory.identify(FILES, directory));
