@@ -12,6 +12,7 @@ import io.varve.client.internal.messages.SecurityMessages;
 import io.varve.proto.UserPath;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -25,7 +26,9 @@ import picocli.CommandLine.Spec;
 
 /** How every command that talks to a cluster finds it. Confined to the thread of the command. */
 public final class ConnectionOptions {
-    private static final String DEFAULT_BOOTSTRAP = "localhost:7171";
+    /** The ports of a single node, and of the other two nodes of docker-compose.yml. */
+    private static final List<Integer> DEFAULT_PORTS = List.of(7171, 7271, 7371);
+
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
     @Option(
@@ -33,7 +36,7 @@ public final class ConnectionOptions {
             paramLabel = "HOST:PORT[,...]",
             description =
                     "A node of the cluster, or several (default: VARVE_BOOTSTRAP, else that of the profile, else the nodes of varve local that run,"
-                            + " else " + DEFAULT_BOOTSTRAP + ").")
+                            + " else localhost:7171, 7271 or 7371).")
     private @Nullable String bootstrap;
 
     @Option(
@@ -74,7 +77,7 @@ public final class ConnectionOptions {
                 .or(() -> variable(console, "VARVE_BOOTSTRAP"))
                 .or(() -> Profile.given(profile(console).bootstrap()))
                 .or(() -> LocalNodes.bootstrap(LocalNodes.DEFAULT_DIRECTORY))
-                .orElse(DEFAULT_BOOTSTRAP);
+                .orElseGet(() -> Reachability.localBootstrap(DEFAULT_PORTS));
     }
 
     private boolean isGiven(String option) {

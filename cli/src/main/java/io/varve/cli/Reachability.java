@@ -27,6 +27,20 @@ final class Reachability {
 
     private Reachability() {}
 
+    /**
+     * Returns the first port alone while it listens, because the others may belong to another cluster and a client
+     * begins at any of its addresses. Otherwise it returns all of them.
+     */
+    static String localBootstrap(List<Integer> ports) {
+        boolean firstListens = whyNot("localhost", ports.get(0), Duration.ZERO) == null;
+        return String.join(
+                ",",
+                ports.stream()
+                        .limit(firstListens ? 1 : ports.size())
+                        .map(port -> "localhost:" + port)
+                        .toList());
+    }
+
     /** Completes when it is clear that nobody will answer at any of the addresses, with why; looks on a thread of its own. */
     static CompletableFuture<String> watch(String bootstrap, BooleanSupplier answered) {
         CompletableFuture<String> hopeless = new CompletableFuture<>();
