@@ -35,9 +35,6 @@ final class ConsoleStep implements NodeStep {
     @Override
     public void start() {
         ServerCertificate shown = access.certificate().forHttp();
-        // Never the easier way in.
-        boolean mustLogIn =
-                network.security().isOn() || network.listeners().stream().anyMatch(ListenerConfig::mustLogIn);
         // Under the name of a listener, whose addresses answers then have.
         String name = network.listeners().stream()
                 .filter(listener -> listener.protocol() == ListenerConfig.Protocol.GRPC)
@@ -51,10 +48,10 @@ final class ConsoleStep implements NodeStep {
                 http.address(),
                 false,
                 shown != null,
-                mustLogIn,
+                network.consoleMustLogIn(),
                 null);
         console = new ConsoleHandler(
-                new SameSite(shown == null ? null : shown::covers),
+                new SameSite(shown == null ? null : shown::covers, network.isConsoleRemote()),
                 new ConsoleCalls(way, services.set(), access.gate(), access.tokens(), observer));
         http.serve(console);
     }

@@ -2,6 +2,7 @@
 package io.varve.node.config;
 
 import io.varve.group.GroupSettings;
+import io.varve.node.config.SecurityConfig.ConsoleClients;
 import io.varve.proto.UserPath;
 import io.varve.transport.PeerTls;
 import java.io.IOException;
@@ -131,7 +132,8 @@ public final class ConfigReader {
                 values.take(SettingKeys.PEER_TLS.orElse(isOn ? PeerTls.Mode.STRICT : PeerTls.Mode.PLAIN)),
                 file(values, SettingKeys.ADMIN_FILE),
                 file(values, SettingKeys.HTTP_TOKEN_FILE),
-                values.take(SettingKeys.CONNECTIONS_PER_ADDRESS.orElse(isOn ? 1_000 : 0)));
+                values.take(SettingKeys.CONNECTIONS_PER_ADDRESS.orElse(isOn ? 1_000 : 0)),
+                values.take(SettingKeys.CONSOLE_CLIENTS.orElse(isOn ? ConsoleClients.ANY : ConsoleClients.LOOPBACK)));
     }
 
     private @Nullable Path file(SettingValues values, SettingKey<String> key) {

@@ -32,6 +32,16 @@ public record NetworkConfig(
         return new NetworkConfig(others, peerBind, peerAdvertised, raftBind, httpBind, security);
     }
 
+    /** Whether the console takes requests from other addresses than loopback. */
+    public boolean isConsoleRemote() {
+        return security.consoleClients() == SecurityConfig.ConsoleClients.ANY;
+    }
+
+    /** Whether the console requires authentication; it is never an easier way in than a listener. */
+    public boolean consoleMustLogIn() {
+        return security.isOn() || listeners.stream().anyMatch(ListenerConfig::mustLogIn);
+    }
+
     /** The ports at which somebody from another machine may do everything, for people. */
     public List<String> unprotected(boolean rulesCount) {
         List<String> ports = new ArrayList<>();
@@ -39,6 +49,9 @@ public record NetworkConfig(
             if (!rulesCount && !listener.mustLogIn() && !listener.bind().isLoopback()) {
                 ports.add("listener " + listener.name() + " at " + listener.bind());
             }
+        }
+        if (!rulesCount && isConsoleRemote() && !consoleMustLogIn() && !httpBind.isLoopback()) {
+            ports.add("console at " + httpBind);
         }
         if (security.peerTls() != PeerTls.Mode.STRICT) {
             Stream.of(peerBind, raftBind)

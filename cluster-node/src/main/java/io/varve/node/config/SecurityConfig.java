@@ -19,4 +19,12 @@ public record SecurityConfig(
         PeerTls.Mode peerTls,
         @Nullable Path adminFile,
         @Nullable Path httpTokenFile,
-        int connectionsPerAddress) {}
+        int connectionsPerAddress,
+        ConsoleClients consoleClients) {
+
+    /** From which addresses the console takes requests. */
+    public enum ConsoleClients {
+        LOOPBACK,
+        ANY
+    }
+}

@@ -8,6 +8,7 @@ import static io.varve.node.config.SettingKey.millis;
 import static io.varve.node.config.SettingKey.whole;
 
 import io.varve.node.config.IdentityConfig.LogLevel;
+import io.varve.node.config.SecurityConfig.ConsoleClients;
 import io.varve.transport.PeerTls;
 import java.util.List;
 import java.util.Locale;
@@ -61,6 +62,12 @@ final class SettingKeys {
             "http.bind",
             new HostPort("127.0.0.1", 7180),
             "whoever looks at the console, collects metrics or checks health");
+
+    static final SettingKey<ConsoleClients> CONSOLE_CLIENTS = choice(
+            "console.clients",
+            ConsoleClients.LOOPBACK,
+            ConsoleClients.class,
+            "The addresses that the console answers. A port that Docker publishes needs ANY, the default with security on.");
 
     static final SettingKey<String> TLS_DIRECTORY = new SettingKey<>(
             "tls.directory",
@@ -198,6 +205,7 @@ final class SettingKeys {
             PEER_ADVERTISED,
             RAFT_BIND,
             HTTP_BIND,
+            CONSOLE_CLIENTS,
             SECURITY,
             TLS_DIRECTORY,
             PEER_TLS,

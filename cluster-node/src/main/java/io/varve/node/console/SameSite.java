@@ -12,14 +12,15 @@ import org.jspecify.annotations.Nullable;
  * send requests here, also under a name of its own that points to this address. <i>Thread-safe.</i>
  *
  * @param certified whether the node's certificate is for a host; null without {@code security: on}
+ * @param isRemote whether requests may come from other addresses than loopback; Host and Origin are checked either way
  */
-public record SameSite(@Nullable Predicate<String> certified) {
+public record SameSite(@Nullable Predicate<String> certified, boolean isRemote) {
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127([.]\\d{1,3}){3}|::1");
 
     /** Why a request with these headers is not answered; empty if it is. Any port will do: tunnels have their own. */
     String refusal(InetAddress from, @Nullable String host, @Nullable String origin) {
-        if (certified == null && !from.isLoopbackAddress()) {
-            return "without security: on the console answers on the node's loopback only; come through a tunnel, or see docs/console.md";
+        if (!isRemote && !from.isLoopbackAddress()) {
+            return "this console answers on the node's loopback only; use a tunnel, or see console.clients in docs/console.md";
         }
         String name = host == null
                 ? ""

@@ -52,7 +52,14 @@ class VotersTlsTest {
                 old.peerAdvertised(),
                 old.raftBind(),
                 old.httpBind(),
-                new SecurityConfig(false, old.security().tlsDirectory(), mode, null, null, 0));
+                new SecurityConfig(
+                        false,
+                        old.security().tlsDirectory(),
+                        mode,
+                        null,
+                        null,
+                        0,
+                        old.security().consoleClients()));
         return new NodeConfig(
                 config.identity(),
                 config.storage(),

@@ -41,6 +41,20 @@ class ConfigReaderTest {
     }
 
     @Test
+    void shouldKeepAnOpenConsoleOnLoopbackUnlessItIsToldOtherwise() throws ConfigException {
+        String published = MINIMAL + "http.bind: 0.0.0.0:7180\n";
+        NetworkConfig closed = read(published).network();
+        NetworkConfig opened = read(published + "console.clients: any\n").network();
+
+        assertThat(closed.isConsoleRemote()).isFalse();
+        assertThat(closed.unprotected(false)).isEmpty();
+        assertThat(opened.isConsoleRemote()).isTrue();
+        assertThat(opened.unprotected(false)).containsExactly("console at 0.0.0.0:7180");
+        assertThat(read(published + "security: on\n").network().isConsoleRemote())
+                .isTrue();
+    }
+
+    @Test
     void shouldReadNamedListeners() throws ConfigException {
         NodeConfig config = read(MINIMAL + """
                 listeners:

@@ -26,8 +26,21 @@ class SameSiteTest {
         """)
     void shouldAnswerItsOwnPageOnly(boolean isSecure, String from, String host, String origin, String why)
             throws IOException {
-        String refusal = new SameSite(isSecure ? "log-1.example"::equals : null)
+        String refusal = new SameSite(isSecure ? "log-1.example"::equals : null, isSecure)
                 .refusal(InetAddress.getByName(from), host, origin);
+
+        assertThat(refusal).matches(why.isEmpty() ? "" : ".*" + why + ".*");
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+        localhost:7280,     http://localhost:7280,     ''
+        other.example:7280, http://other.example:7280, Host
+        localhost:7280,     http://other.example,      Origin
+        """)
+    void shouldStillCheckHostAndOriginWhenAnyAddressMayConnect(String host, String origin, String why)
+            throws IOException {
+        String refusal = new SameSite(null, true).refusal(InetAddress.getByName("192.0.2.1"), host, origin);
 
         assertThat(refusal).matches(why.isEmpty() ? "" : ".*" + why + ".*");
     }
