@@ -150,6 +150,7 @@ public final class ClusterNode implements AutoCloseable {
         }
         bindMetrics();
         MemoryCheck.warn();
+        health.countReplicasBehind(this::replicasBehind);
         health.clear(COMPONENT);
         serving = true;
         LOG.info(
@@ -158,6 +159,15 @@ public final class ClusterNode implements AutoCloseable {
                 Uptime.millis(),
                 listeners.describe(),
                 http.address());
+    }
+
+    /** A partition without a leader does not count, because there is nothing to catch up with. */
+    private long replicasBehind() {
+        return base.metadata().source().image().topics().all().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .filter(partition -> partition.hasLeader()
+                        && partition.outOfSync().contains(config.identity().id()))
+                .count();
     }
 
     /** Stops all parts. Safe to call twice, during the start, and from any thread. */

@@ -117,7 +117,10 @@ public final class HttpEndpoint implements AutoCloseable {
     }
 
     private void ready(HttpExchange exchange) throws IOException {
-        List<NodeHealth.Problem> problems = health.problems();
+        List<NodeHealth.Problem> problems =
+                "caught-up=true".equalsIgnoreCase(exchange.getRequestURI().getQuery())
+                        ? health.problemsUntilCaughtUp()
+                        : health.problems();
         sendJson(
                 exchange,
                 problems.isEmpty(),

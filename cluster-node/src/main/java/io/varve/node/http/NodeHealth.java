@@ -4,6 +4,7 @@ package io.varve.node.http;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.LongSupplier;
 
 /**
  * Why the node is not ready, or not healthy, by component. Ready means that nothing is wrong: the public listeners take
@@ -14,6 +15,8 @@ public final class NodeHealth {
     private final Map<String, Problem> problems = new ConcurrentSkipListMap<>();
     private final Map<String, Problem> fatal = new ConcurrentSkipListMap<>();
     private final Map<String, Problem> warnings = new ConcurrentSkipListMap<>();
+    private volatile LongSupplier replicasBehind = () -> 0; // volatile: set at the start, read by HTTP threads
+    private volatile boolean hasCaughtUp; // volatile: shared by HTTP threads
 
     /**
      * One thing that is wrong.
@@ -55,6 +58,29 @@ public final class NodeHealth {
 
     public boolean isReady() {
         return isAlive() && problems.isEmpty();
+    }
+
+    /** @param count how many of this node's replicas have a leader and are not in the ISR */
+    public void countReplicasBehind(LongSupplier count) {
+        replicasBehind = count;
+    }
+
+    /**
+     * Returns {@link #problems()}, or else one problem until this node's replicas have been in sync once since its start.
+     * Falling behind later does not count: under overload, every node would leave its load balancer at the same time.
+     */
+    public List<Problem> problemsUntilCaughtUp() {
+        List<Problem> others = problems();
+        if (!others.isEmpty() || hasCaughtUp) {
+            return others;
+        }
+        long behind = replicasBehind.getAsLong();
+        if (behind > 0) {
+            return List.of(
+                    new Problem("replication", "CATCHING_UP", behind + " replicas of this node are not in sync yet"));
+        }
+        hasCaughtUp = true;
+        return List.of();
     }
 
     /** Everything that keeps the node from its work, what is fatal first. */

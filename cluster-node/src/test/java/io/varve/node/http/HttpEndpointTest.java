@@ -55,6 +55,22 @@ class HttpEndpointTest {
     }
 
     @Test
+    void shouldWaitOnceForItsReplicasWhenTheProbeAsksForThat() throws Exception {
+        health.countReplicasBehind(() -> 2);
+        assertThat(get("/health/ready").statusCode()).isEqualTo(200);
+        assertThat(get("/health/ready?caught-up=true").statusCode()).isEqualTo(503);
+        assertThat(get("/health/ready?caught-up=true").body()).contains("CATCHING_UP", "2 replicas");
+
+        health.countReplicasBehind(() -> 0);
+        assertThat(get("/health/ready?caught-up=true").statusCode()).isEqualTo(200);
+
+        health.countReplicasBehind(() -> 1);
+        assertThat(get("/health/ready?caught-up=true").statusCode()).isEqualTo(200);
+        health.report("node", "STOPPING", "the node is shutting down");
+        assertThat(get("/health/ready?caught-up=true").statusCode()).isEqualTo(503);
+    }
+
+    @Test
     void shouldNotBeAliveWhenOnlyARestartHelps() throws Exception {
         health.reportFatal("quorum", "KAFKA_STORAGE_ERROR", "the metadata log cannot be written");
 
