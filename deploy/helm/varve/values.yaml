@@ -7,7 +7,7 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# Before you lower it: varve broker remove, for the nodes with the highest numbers.
+# Before you lower it, run varve broker remove for the nodes with the highest numbers; otherwise the upgrade fails.
 nodes: 3
 # So many of the first nodes vote in a new cluster: 1, 3 or 5. Leave it afterwards; varve quorum changes who votes.
 voters: 3
@@ -38,9 +38,18 @@ nodeSelector: {}
 tolerations: []
 podAnnotations: {}
 
-# With OnDelete pods change only by varve cluster restart, which waits until all replicas are in sync.
+# RollingUpdate: the rollout pod replaces outdated pods, each only while the quorum and every minimum ISR hold without it.
+# OnDelete: there is no rollout pod, and pods change only when you delete them, for example with varve cluster restart.
 updateStrategy: RollingUpdate
+# How long a pod must be ready before the next one is replaced.
 minReadySeconds: 30
+rollout:
+  # Also replace a node that a partition or the quorum can never do without, such as the only replica of a topic.
+  allowDowntime: false
+  # Default: image.tag. Set it when the nodes run an image that is older than this chart.
+  imageTag: ""
+  # Default: requests of 50m CPU and 192Mi, and a limit of 512Mi.
+  resources: {}
 
 # Lines of node.yaml, such as "log.level: debug"; varve node settings lists them.
 settings: {}

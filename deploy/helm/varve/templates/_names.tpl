@@ -19,3 +19,13 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- define "varve.clusterId" -}}
 {{ .Values.clusterId | default (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 16 | b64enc | trimSuffix "==") }}
 {{- end }}
+
+{{- define "varve.repository" -}}
+{{ required "set image.repository to where you have pushed Varve's image" .Values.image.repository }}
+{{- end }}
+
+{{/* They differ from the labels of nodes, so that the services and the disruption budget do not select these pods. */}}
+{{- define "varve.rolloutLabels" -}}
+app.kubernetes.io/name: varve-rollout
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}

@@ -24,7 +24,8 @@ spec:
   ordinals: {start: 1}
   # Voters wait for each other.
   podManagementPolicy: Parallel
-  updateStrategy: {type: {{ .Values.updateStrategy }}}
+  # Kubernetes' own rolling update would stop a node while another one is down. The pod of rollout.yaml replaces the pods.
+  updateStrategy: {type: OnDelete}
   minReadySeconds: {{ .Values.minReadySeconds }}
   selector:
     matchLabels: {{- include "varve.labels" . | nindent 6 }}
@@ -73,7 +74,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: varve
-          image: "{{ required "set image.repository to where you have pushed Varve's image" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: "{{ include "varve.repository" . }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           {{- if $secret }}
           # Links, not copies: a renewed secret counts without a restart.
@@ -124,8 +125,9 @@ spec:
             httpGet: {path: /health/live, port: http, scheme: {{ $scheme }}}
             timeoutSeconds: 5
             failureThreshold: 6
+          # The disruption budget counts ready pods, so a restarted node is ready only when its replicas have caught up.
           readinessProbe:
-            httpGet: {path: /health/ready, port: http, scheme: {{ $scheme }}}
+            httpGet: {path: "/health/ready?caught-up=true", port: http, scheme: {{ $scheme }}}
             periodSeconds: 5
             timeoutSeconds: 5
           resources: {{ toJson .Values.resources }}

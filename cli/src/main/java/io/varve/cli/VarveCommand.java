@@ -13,6 +13,7 @@ import io.varve.cli.cluster.WhyCommand;
 import io.varve.cli.config.ConfigCommand;
 import io.varve.cli.demo.DemoCommand;
 import io.varve.cli.group.GroupCommand;
+import io.varve.cli.kubernetes.KubernetesCommand;
 import io.varve.cli.local.LocalCommand;
 import io.varve.cli.partition.PartitionCommand;
 import io.varve.cli.profile.ProfileCommand;
@@ -62,6 +63,7 @@ import picocli.CommandLine.ScopeType;
             ProduceCommand.class,
             ConsumeCommand.class,
             BenchCommand.class,
+            KubernetesCommand.class,
             ForeignCommands.Node.class,
             ForeignCommands.Debug.class,
             VersionCommand.class,
@@ -78,7 +80,7 @@ import picocli.CommandLine.ScopeType;
             "  varve consume hello",
             "",
             "The cluster is where -b or VARVE_BOOTSTRAP says, else that of the profile in use, else the",
-            "running nodes of varve local, else localhost:7171."
+            "running nodes of varve local, else localhost:7171, 7271 or 7371 (docker-compose.yml)."
         })
 public final class VarveCommand implements Runnable {
     private final Console console;

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.kubernetes;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.proto.v1.NodeListing;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "check-scale",
+        description = "Fail if scaling a StatefulSet down would delete a node that still has replicas or a vote.")
+final class CheckScaleCommand implements Callable<Integer> {
+    private final Console console;
+
+    @Mixin
+    private AdminConnection connection = new AdminConnection();
+
+    @Parameters(
+            index = "0",
+            paramLabel = "STATEFULSET",
+            description = "The name of the StatefulSet, in the namespace of this pod.")
+    private String name = "";
+
+    @Parameters(index = "1", paramLabel = "NODES", description = "The number of nodes that are to remain.")
+    private int remaining;
+
+    CheckScaleCommand(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+        int replicas = KubernetesApi.inPod(console, name).statefulSet().replicas();
+        // A rollback that deletes no pod must also work while the cluster is down.
+        if (replicas > remaining) {
+            try (VarveClient client = connection.client(console)) {
+                requireUnused(
+                        AdminMessages.of(client)
+                                .clusterMessages()
+                                .listNodes()
+                                .join()
+                                .getNodesList(),
+                        replicas,
+                        remaining);
+            }
+        }
+        console.println("going from %d to %d nodes stops no node that is in use".formatted(replicas, remaining));
+        return ExitStatus.OK.code();
+    }
+
+    static void requireUnused(List<NodeListing> nodes, int replicas, int remaining) {
+        for (NodeListing node : nodes) {
+            int id = node.getId();
+            if (id > remaining && id <= replicas && (node.getVoter() || node.getReplicas() > 0)) {
+                throw new CommandFailure(
+                        ExitStatus.CONFLICT,
+                        "NODE_IN_USE",
+                        "going from %d to %d nodes would stop node %d, which has %d replicas%s"
+                                .formatted(
+                                        replicas,
+                                        remaining,
+                                        id,
+                                        node.getReplicas(),
+                                        node.getVoter() ? " and a vote" : ""),
+                        "first run " + (node.getVoter() ? "varve quorum remove " + id + " and " : "")
+                                + "varve broker remove " + id);
+            }
+        }
+    }
+}

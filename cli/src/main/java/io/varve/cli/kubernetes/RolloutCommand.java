@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.kubernetes;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.Failures;
+import io.varve.client.VarveClient;
+import io.varve.client.VarveException;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.ClusterMessages;
+import io.varve.proto.v1.ListPartitionsRequest;
+import io.varve.proto.v1.PartitionListing;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "rollout",
+        description = {
+            "Replace the outdated pods of a StatefulSet, one at a time, whenever its template changes.",
+            "A node is stopped only while the metadata quorum and every partition's minimum ISR hold without it."
+        })
+final class RolloutCommand implements Callable<Integer> {
+    private static final long POLL_NANOS = 2_000_000_000L;
+
+    private final Console console;
+
+    @Mixin
+    private AdminConnection connection = new AdminConnection();
+
+    @Parameters(paramLabel = "STATEFULSET", description = "The name of the StatefulSet, in the namespace of this pod.")
+    private String name = "";
+
+    @Option(
+            names = "--allow-downtime",
+            description = "Also stop a node that a partition or the quorum can never do without, such as the only"
+                    + " replica of a topic.")
+    private boolean allowDowntime;
+
+    @Option(
+            names = "--ready-file",
+            paramLabel = "FILE",
+            description = "A file that exists while no rollout is in progress, for a readiness probe.")
+    private @Nullable Path readyFile;
+
+    private long completedGeneration = -1;
+    private String lastLine = "";
+
+    RolloutCommand(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        KubernetesApi api = KubernetesApi.inPod(console, name);
+        while (true) {
+            try {
+                step(api);
+            } catch (CommandFailure | CompletionException | VarveException e) {
+                CommandFailure failure = Failures.of(e);
+                if (failure.status() != ExitStatus.UNAVAILABLE) {
+                    throw failure; // Kubernetes restarts the container, which reads its credentials again.
+                }
+                log("waiting: " + failure.message());
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+    }
+
+    private void step(KubernetesApi api) throws IOException, InterruptedException {
+        StatefulSet set = api.statefulSet();
+        if (set.generation() == completedGeneration) {
+            return;
+        }
+        if (readyFile != null) {
+            Files.deleteIfExists(readyFile);
+        }
+        List<Pod> pods = new ArrayList<>();
+        for (int nodeId = 1; nodeId <= set.replicas(); nodeId++) {
+            pods.add(api.pod(nodeId));
+        }
+        RolloutPlan.Step step = new RolloutPlan(set, pods, allowDowntime, Instant.now()).next(this::clusterState);
+        if (step instanceof RolloutPlan.Wait wait) {
+            log("waiting: " + wait.reason());
+        } else if (step instanceof RolloutPlan.Delete delete) {
+            api.delete(delete.pod());
+            log("replacing " + delete.pod().name() + ", which is not running");
+        } else if (step instanceof RolloutPlan.Evict evict) {
+            api.evict(evict.pod());
+            log("replacing " + evict.pod().name());
+        } else {
+            completedGeneration = set.generation();
+            if (readyFile != null) {
+                Files.writeString(readyFile, set.revision());
+            }
+            log("all pods are ready and have revision " + set.revision());
+        }
+    }
+
+    /** Each call has a new client, because the addresses of pods change during a rollout. */
+    private ClusterState clusterState() {
+        try (VarveClient client = connection.client(console)) {
+            ClusterMessages cluster = AdminMessages.of(client).clusterMessages();
+            int total = cluster.describe().join().getPartitions().getTotal();
+            List<PartitionListing> partitions = cluster.listPartitions(ListPartitionsRequest.newBuilder()
+                            .setIncludeInternal(true)
+                            .build())
+                    .join()
+                    .getPartitionsList();
+            if (partitions.size() < total) {
+                throw new CommandFailure(
+                        ExitStatus.UNAVAILABLE,
+                        "TOPIC_AUTHORIZATION_FAILED",
+                        "only %d of %d partitions are listed; this user needs the permission to describe all topics"
+                                .formatted(partitions.size(), total),
+                        "");
+            }
+            return new ClusterState(cluster.describeQuorum().join(), partitions);
+        }
+    }
+
+    /** A reason to wait is logged once, not at each poll. */
+    private void log(String line) {
+        if (!line.equals(lastLine)) {
+            lastLine = line;
+            console.println(line);
+        }
+    }
+}
