@@ -1,13 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
-# A node of Varve and its command line, in a checkout (after ./mvnw -Dquickly package) and in an unpacked archive:
+# A node of Varve and its command line, from a checkout or from an unpacked archive:
 #   docker build -t varve .
-# The base is any image with Java (17 or later) and bash; nothing is fetched while building.
+# The base is any image with Java (17 or later) and bash. With a finished build, nothing else is fetched.
 ARG BASE_IMAGE=eclipse-temurin:17-jre
 
-FROM ${BASE_IMAGE}
-# What is installed; an archive has it where its own copy of this file is.
+# Begin of the build stage, which an archive's copy of this file does not have.
+# It takes the result of ./mvnw -Dquickly package if there is one. Otherwise it builds the sources, and first installs a
+# JDK and Maven with apt-get if its image lacks them. That image defaults to the base, so that no second one is pulled.
+ARG BUILD_IMAGE
+FROM ${BUILD_IMAGE:-$BASE_IMAGE} AS build
 ARG TREE=distribution/target/varve
-COPY ${TREE} /opt/varve/
+COPY . /src/
+RUN /src/distribution/src/build/image-tree "${TREE}" /installation
+# End of the build stage.
+
+FROM ${BASE_IMAGE}
+COPY --from=build /installation /opt/varve/
 # A directory of its own for the node's data, and archives of classes for a fast start.
 RUN groupadd --gid 7171 varve \
     && useradd --uid 7171 --gid varve --no-create-home --home-dir /var/lib/varve --shell /usr/sbin/nologin varve \

@@ -2,7 +2,7 @@
 # Three nodes, each with a volume of its own, that clients on this host reach at localhost:7171, 7271 and 7371, and
 # containers of this network at varve-1:9171, varve-2:9171 and varve-3:9171. Kafka's protocol is at localhost:9092, 9192 and 9292,
 # and at port 9094 of each in the network:
-#   ./mvnw -Dquickly package && docker-compose up -d && ./varve produce ...      (docs/containers.md)
+#   docker compose up -d      (docs/containers.md); the console is at http://localhost:7180
 # A fourth, which has no vote in the metadata quorum:
 #   docker-compose up -d varve-4
 # Prometheus at localhost:9090, and Grafana at localhost:3000:
@@ -17,6 +17,10 @@ x-environment: &environment
   VARVE_NODE_PEER_BIND: 0.0.0.0:7172
   VARVE_NODE_RAFT_BIND: 0.0.0.0:7173
   VARVE_NODE_LOG_LEVEL: ${VARVE_LOG_LEVEL:-info}
+  # Settings that older images do not know, and ignore in this form. After a git pull, use docker compose up -d --build.
+  VARVE_DEFAULT_AUTO_CREATE_TOPICS_ENABLE: ${VARVE_AUTO_CREATE_TOPICS:-true}
+  # A published port does not arrive on the container's loopback.
+  VARVE_DEFAULT_CONSOLE_CLIENTS: any
   # none, for a node that is to have no vote though the list above names it.
   VARVE_INITIAL_VOTERS: ${VARVE_INITIAL_VOTERS:-}
   # For varve in the container (docker-compose exec varve-1 varve ...).
@@ -38,9 +42,8 @@ services:
     <<: *node
     build:
       context: .
-      dockerfile: distribution/target/varve/Dockerfile
       args:
-        TREE: distribution/target/varve
+        BUILD_IMAGE: ${VARVE_BUILD_IMAGE:-}
         BASE_IMAGE: ${VARVE_BASE_IMAGE:-eclipse-temurin:17-jre}
     environment:
       <<: *environment

@@ -32,6 +32,9 @@ final class ComposeCluster implements BeforeAllCallback, AfterAllCallback {
     /** Of the nodes in the file, and of one more that a test may start. */
     private static final int NODES_MAX = 4;
 
+    /** How many consecutive ports the nodes publish. */
+    static final int PORTS = 3 * NODES_MAX;
+
     private State state = State.NONE;
 
     private record State(Startable containers, ComposeProject project, int firstPort) {
@@ -43,7 +46,7 @@ final class ComposeCluster implements BeforeAllCallback, AfterAllCallback {
     @Override
     public void beforeAll(ExtensionContext context) throws IOException {
         var there = ContainerEngine.compose();
-        int firstPort = Ports.run(3 * NODES_MAX);
+        int firstPort = Ports.run(PORTS);
         var unnamed = new ComposeProject(there.command(), "", environment(firstPort));
         if (unnamed.isPlugin()) {
             ComposeContainer containers = new ComposeContainer("varve-it", List.of(file()))
@@ -111,11 +114,19 @@ final class ComposeCluster implements BeforeAllCallback, AfterAllCallback {
         return state.firstPort + nodeId - 1;
     }
 
+    int httpPort(int nodeId) {
+        return port(nodeId) + NODES_MAX;
+    }
+
+    int kafkaPort(int nodeId) {
+        return port(nodeId) + 2 * NODES_MAX;
+    }
+
     private static File file() {
         return ComposeProject.SOURCES.resolve("docker-compose.yml").toFile();
     }
 
-    private static Map<String, String> environment(int firstPort) {
+    static Map<String, String> environment(int firstPort) {
         Map<String, String> environment = new LinkedHashMap<>();
         environment.put("VARVE_IMAGE", ContainerEngine.IMAGE);
         for (int i = 0; i < NODES_MAX; i++) {

@@ -1,14 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.container;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.client.NewTopic;
 import io.varve.client.VarveClient;
 import java.io.IOException;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -63,6 +70,44 @@ class ComposeIT {
     }
 
     @Test
+    @Order(2)
+    void shouldOpenTheConsoleAtThePublishedPortForItsOwnPageOnly() throws IOException {
+        String host = "localhost:" + CLUSTER.httpPort(2);
+
+        assertThat(console("Host: " + host, "Origin: http://" + host)).contains(" 200 ", "<html");
+        assertThat(console("Host: other.example")).contains(" 403 ", "Host");
+        assertThat(console("Host: " + host, "Origin: http://other.example")).contains(" 403 ", "Origin");
+    }
+
+    @Test
+    @Order(2)
+    void shouldCreateATopicWhenAKafkaProducerAsksForIt() throws Exception {
+        try (var producer = new KafkaProducer<>(
+                Map.<String, Object>of("bootstrap.servers", "localhost:" + CLUSTER.kafkaPort(1)),
+                new StringSerializer(),
+                new StringSerializer())) {
+            assertThat(producer.send(new ProducerRecord<>("on-demand", "hello"))
+                            .get()
+                            .offset())
+                    .isZero();
+        }
+    }
+
+    /** Compose keeps an image that it has, and a node refuses to start with a setting that it does not know. */
+    @Test
+    @Order(2)
+    void shouldGiveOnlySettingsThatTheImageOfThePreviousReleaseKnows() throws IOException {
+        assertThat(Pattern.compile("VARVE_NODE_(\\w+):")
+                        .matcher(CLUSTER.project().run("--profile", "four", "config"))
+                        .results()
+                        .map(match -> match.group(1))
+                        .distinct())
+                .containsExactlyInAnyOrder(
+                        "CLUSTER_ID QUORUM_VOTERS SECURITY PEER_BIND RAFT_BIND LOG_LEVEL NODE_ID PEER_ADVERTISED LISTENERS"
+                                .split(" "));
+    }
+
+    @Test
     @Order(3)
     void shouldKeepRecordsWhenAllContainersAreReplaced() throws IOException {
         ComposeProject compose = CLUSTER.project();
@@ -75,6 +120,7 @@ class ComposeIT {
         compose.run("down");
         compose.run("up", "-d");
         compose.awaitHealthy(ComposeCluster.NODES.toArray(String[]::new));
+        assertThat(compose.logs("varve-1")).doesNotContain("formatted");
 
         try (VarveClient client = CLUSTER.client()) {
             acknowledged.addAll(Records.produce(client, "kept", 60));
@@ -134,6 +180,15 @@ class ComposeIT {
             acknowledged.addAll(Records.produce(client, "amnesia", 60));
 
             assertThat(Records.read(client, "amnesia")).containsExactlyInAnyOrderElementsOf(acknowledged);
+        }
+    }
+
+    /** Java's HTTP clients do not let a caller set Host. */
+    private static String console(String... headers) throws IOException {
+        try (Socket socket = new Socket("localhost", CLUSTER.httpPort(2))) {
+            String request = "GET / HTTP/1.0\r\n" + String.join("\r\n", headers) + "\r\n\r\n";
+            socket.getOutputStream().write(request.getBytes(UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
         }
     }
 

@@ -12,6 +12,7 @@ import io.varve.client.VarveClient;
 import io.varve.it.process.Ports;
 import io.varve.testcontainers.VarveContainer;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -104,6 +105,13 @@ class ImageIT {
     void shouldHaveMonitoringAsAProfileOfCompose() throws IOException {
         assertThat(ContainerEngine.compose().run("--profile", "monitoring", "config"))
                 .contains("deploy/prometheus", "deploy/grafana/boards");
+    }
+
+    @Test
+    void shouldHaveADockerfileWithoutABuildStageInTheArchive() throws IOException {
+        assertThat(Files.readString(ComposeProject.SOURCES.resolve("distribution/target/varve/Dockerfile")))
+                .containsOnlyOnce("FROM ")
+                .contains("ARG TREE=.\nCOPY ${TREE} /opt/varve/\n");
     }
 
     @Test
