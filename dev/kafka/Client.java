@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +46,7 @@ public final class Client {
                         Integer.parseInt(rest.get(3)));
                 break;
             case "read":
+                client.set(rest.subList(3, rest.size()));
                 client.read(rest.get(0), rest.get(1), Long.parseLong(rest.get(2)));
                 break;
             case "join":
@@ -51,11 +58,35 @@ public final class Client {
         }
     }
 
-    private void set(List<String> named) {
+    private void set(List<String> named) throws Exception {
         for (String setting : named) {
             String[] parts = setting.split("=", 2);
             settings.setProperty(parts[0], parts[1]);
         }
+        if (settings.containsKey("sasl.mechanism")) {
+            translateLogin();
+        }
+    }
+
+    /** Replaces librdkafka's settings with Java's. Releases before 2.7 cannot read PEM, so the CA goes into a trust store. */
+    private void translateLogin() throws Exception {
+        settings.setProperty(
+                "sasl.jaas.config",
+                String.format(
+                        "org.apache.kafka.common.security.%s required username=\"%s\" password=\"%s\";",
+                        settings.get("sasl.mechanism").equals("PLAIN") ? "plain.PlainLoginModule" : "scram.ScramLoginModule",
+                        settings.remove("sasl.username"),
+                        settings.remove("sasl.password")));
+        Path file = Files.createTempFile("truststore", ".jks");
+        file.toFile().deleteOnExit();
+        try (InputStream in = Files.newInputStream(Path.of((String) settings.remove("ssl.ca.location")));
+                OutputStream out = Files.newOutputStream(file)) {
+            KeyStore store = KeyStore.getInstance("JKS");
+            store.load(null, null);
+            store.setCertificateEntry("ca", CertificateFactory.getInstance("X.509").generateCertificate(in));
+            store.store(out, new char[0]);
+        }
+        settings.setProperty("ssl.truststore.location", file.toString());
     }
 
     private void write(String topic, int first, int count, int perSecond) throws Exception {
@@ -64,6 +95,11 @@ public final class Client {
         try (KafkaProducer<String, String> producer =
                 new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
             for (int i = first; i < first + count; i++) {
+                if (String.valueOf(i).equals(System.getenv("PAUSE_BEFORE"))) {
+                    producer.flush();
+                    System.out.println("paused");
+                    System.in.read();
+                }
                 long ahead = TimeUnit.SECONDS.toNanos(i - first) / perSecond - (System.nanoTime() - began);
                 TimeUnit.NANOSECONDS.sleep(ahead);
                 ProducerRecord<String, String> next =

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What dev/kafka-clients has every client do, with confluent-kafka, which is librdkafka."""
+import os
 import signal
 import sys
 import time
@@ -12,6 +13,10 @@ def write(servers, topic, first, count, per_second, *settings):
     producer = Producer({"bootstrap.servers": servers, **dict(one.split("=", 1) for one in settings)})
     began = time.monotonic()
     for i in range(int(first), int(first) + int(count)):
+        if str(i) == os.environ.get("PAUSE_BEFORE"):
+            producer.flush(60)
+            print("paused", flush=True)
+            sys.stdin.readline()
         time.sleep(max(0, began + (i - int(first)) / int(per_second) - time.monotonic()))
         producer.produce(
             topic,
@@ -35,8 +40,8 @@ def consumer(servers, group, *settings):
     })
 
 
-def read(servers, topic, by, start):
-    reader = consumer(servers, "unused")
+def read(servers, topic, by, start, *settings):
+    reader = consumer(servers, "unused", *settings)
     places = [TopicPartition(topic, number) for number in reader.list_topics(topic, 10).topics[topic].partitions]
     ends = {place.partition: reader.get_watermark_offsets(place, 10)[1] for place in places}
     if by == "time":

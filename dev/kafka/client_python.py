@@ -11,12 +11,13 @@ from kafka.errors import KafkaError
 def named(settings):
     """Kafka's own names and values, as this library has them."""
     values = {"none": None, "true": True}
-    pairs = (one.split("=", 1) for one in settings)
+    names = {"sasl.username": "sasl.plain.username", "sasl.password": "sasl.plain.password", "ssl.ca.location": "ssl.cafile"}
+    pairs = ((names.get(name, name), value) for name, value in (one.split("=", 1) for one in settings))
     return {name.replace(".", "_"): int(value) if value.isdigit() else values.get(value, value) for name, value in pairs}
 
 
 def write(servers, topic, first, count, per_second, *settings):
-    producer = KafkaProducer(bootstrap_servers=servers.split(","), **{"retries": 100, **named(settings)})
+    producer = KafkaProducer(bootstrap_servers=servers.split(","), **named(settings))
     began = time.monotonic()
     sent = []
     for i in range(int(first), int(first) + int(count)):
@@ -40,8 +41,8 @@ def consumer(servers, *topics, **settings):
     )
 
 
-def read(servers, topic, by, start):
-    reader = consumer(servers)
+def read(servers, topic, by, start, *settings):
+    reader = consumer(servers, **named(settings))
     places = [TopicPartition(topic, number) for number in reader.partitions_for_topic(topic)]
     ends = reader.end_offsets(places)
     reader.assign(places)

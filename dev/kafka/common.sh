@@ -35,10 +35,18 @@ soon() { # SECONDS COMMAND...
 }
 
 start_nodes() { # NAME: three of them, until the script ends; $servers speak Kafka's protocol, $work is for files
+  prepare "$1"
+  start_cluster
+}
+
+prepare() { # NAME: chooses $port, and creates $work, which is removed when the script ends
   port=20171 # up to 2200 above it are free; each node has ten, from a hundred on
   while ss -Hltn "sport >= :$port and sport <= :$((port + 2200))" | grep -q .; do ((port += 2300)); done
   work=$(mktemp -d -t "varve-$1.XXXXXX")
   trap finish EXIT
+}
+
+start_cluster() {
   "$home/varve" local up --dir "$work/cluster" --port-base $port > "$work/up.log" 2>&1 || { cat "$work/up.log" >&2; exit 1; }
   export VARVE_BOOTSTRAP=localhost:$port,localhost:$((port + 100)),localhost:$((port + 200))
   servers=localhost:$((port + 1921)),localhost:$((port + 2021)),localhost:$((port + 2121))
