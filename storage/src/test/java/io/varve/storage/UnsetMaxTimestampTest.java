@@ -126,6 +126,21 @@ class UnsetMaxTimestampTest {
     }
 
     @Test
+    void shouldRollAnActiveSegmentWithAnOldIndexOnlyWhenItIsLarge() {
+        PartitionLog log = log(ACTIVE);
+        Directories.Listener listener = new Directories.Listener();
+        log.attach(listener);
+        log.tidy(0).join();
+        for (int i = 0; i < 20; i++) {
+            log.stage(Batches.at(12 + i, 1, Batches.produced(NOW, "v".repeat(900_000))));
+        }
+
+        log.tidy(0).join();
+
+        assertThat(listener.heard).filteredOn(event -> event.startsWith("roll")).containsExactly("roll 32");
+    }
+
+    @Test
     void shouldReplaceAnOldIndexOnceWhenTheSegmentIsScrubbed() throws Exception {
         Path timeIndex = segmentFile(SEALED, "timeindex");
         int before = files.contents(timeIndex).length;

@@ -21,6 +21,7 @@ import java.util.List;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.CompressionType;
@@ -225,6 +226,13 @@ class KafkaRecordsIT {
         withEpochZero.topics().get(0).partitions().get(0).setCurrentLeaderEpoch(0);
 
         assertThat(listed(ask(4, withEpochZero)).offset()).isEqualTo(2);
+        var epochEnd = new OffsetForLeaderEpochRequestData();
+        epochEnd.topics()
+                .add(new OffsetForLeaderEpochRequestData.OffsetForLeaderTopic()
+                        .setTopic(topic)
+                        .setPartitions(List.of(new OffsetForLeaderEpochRequestData.OffsetForLeaderPartition()
+                                .setCurrentLeaderEpoch(0))));
+        assertThat(ask(3, epochEnd).errorCounts()).containsOnlyKeys(Errors.NONE);
     }
 
     @ParameterizedTest
