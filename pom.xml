@@ -70,6 +70,8 @@
     <errorprone-annotations.version>2.50.0</errorprone-annotations.version>
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
+    <!-- Warnings never fail the build, and finding them takes 40 % of the compiler's time. See the profile "warnings". -->
+    <errorprone.warnings>-XepDisableAllWarnings</errorprone.warnings>
 
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -589,7 +591,7 @@
             <arg>-XDstringConcat=inline</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -Xep:MissingSummary:OFF -Xep:EffectivelyPrivate:OFF</arg>
+            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -Xep:MissingSummary:OFF -Xep:EffectivelyPrivate:OFF ${errorprone.warnings}</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>
@@ -697,6 +699,18 @@
         <spotless.apply.skip>true</spotless.apply.skip>
         <enforcer.skip>true</enforcer.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Error Prone also prints its warnings: always in CI, and elsewhere with -Pwarnings. -->
+      <id>warnings</id>
+      <activation>
+        <property>
+          <name>env.CI</name>
+        </property>
+      </activation>
+      <properties>
+        <errorprone.warnings />
       </properties>
     </profile>
     <profile>

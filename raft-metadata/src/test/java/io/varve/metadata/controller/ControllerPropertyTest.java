@@ -36,9 +36,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three controllers over one log, five nodes that come and go: from many seeds; a failure names its seed. */
+@Tag("slow")
 class ControllerPropertyTest {
 
     private static final int SEEDS = 60;

@@ -17,9 +17,11 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three replicas, links that break, disks that fill up, elections at any time. A failure prints its seed and the last messages. */
+@Tag("slow")
 class ReplicaRandomTest {
     private static final int SEEDS = 150;
     private static final int STEPS = 3_000;
