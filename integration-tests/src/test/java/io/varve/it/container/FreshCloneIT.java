@@ -29,7 +29,8 @@ class FreshCloneIT {
             ln -s "$REPOSITORY" files/root/.m2/repository
             docker create --name "$VARVE_BUILD_IMAGE" "$BASE" true
             trap 'docker rm "$VARVE_BUILD_IMAGE"' EXIT
-            tar -C files -ch --ignore-failed-read opt root | docker cp - "$VARVE_BUILD_IMAGE:/"
+            # Debian's JDK consists partly of links, some of which lead nowhere.
+            (cd files && find -L opt root -type f -print0 | tar -ch --null -T -) | docker cp - "$VARVE_BUILD_IMAGE:/"
             docker commit --change 'ENV MAVEN_ARGS=--offline PATH=/opt/jdk/bin:/opt/maven/bin:/usr/sbin:/usr/bin:/sbin:/bin' \\
               --change "LABEL $VARVE_BUILD_IMAGE=true" "$VARVE_BUILD_IMAGE" "$VARVE_BUILD_IMAGE"
             """;
