@@ -2,6 +2,7 @@
 package io.varve.kafka.cluster;
 
 import io.varve.kafka.wire.Codes;
+import io.varve.metadata.topic.TopicLimits;
 import io.varve.proto.v1.CreateTopicResult;
 import io.varve.proto.v1.CreateTopicsRequest;
 import io.varve.proto.v1.CreateTopicsResponse;
@@ -23,7 +24,6 @@ public final class AutoTopicCreator {
     static final int IN_FLIGHT_MAX = 1000;
 
     private static final int PARTITIONS = 1;
-    private static final int REPLICAS_MAX = 3;
 
     private final boolean enabled;
     private final int voters;
@@ -43,15 +43,18 @@ public final class AutoTopicCreator {
      * Starts to create the topics, whose names must be valid and whose creation the caller has authorized.
      *
      * @param nodes the number of registered nodes
+     * @param hasTopics whether the cluster has any topic yet
      * @param createTopics submits the request in the name of the client
      * @return for each name, the error to report if the topic is still missing when the future completes. No future completes exceptionally.
      */
     Map<String, CompletableFuture<Errors>> create(
             Collection<String> names,
             int nodes,
+            boolean hasTopics,
             Function<CreateTopicsRequest, CompletableFuture<CreateTopicsResponse>> createTopics) {
         // A topic that is created while a new cluster is still starting must not end up with a single replica.
-        int replicas = Math.min(REPLICAS_MAX, Math.max(voters, nodes));
+        // Later the setting may be stale, because nodes can be removed.
+        int replicas = TopicLimits.defaultReplicationFactor(hasTopics ? nodes : Math.max(voters, nodes));
         Map<String, CompletableFuture<Errors>> outcomes = new HashMap<>();
         CreateTopicsRequest.Builder request = CreateTopicsRequest.newBuilder();
         synchronized (this) {

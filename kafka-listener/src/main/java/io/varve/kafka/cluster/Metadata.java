@@ -79,9 +79,13 @@ public final class Metadata implements Handler<MetadataRequestData> {
                     || !sees(call, name)) {
                 continue;
             }
-            if (!call.permissions().may(Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, name)) {
+            boolean isOffsetsTopic = name.equals(GroupCoordinator.TOPIC);
+            if (!isOffsetsTopic
+                    && TopicNames.problemAt(image.featureLevel(), name).isPresent()) {
+                outcomes.put(name, CompletableFuture.completedFuture(Errors.INVALID_TOPIC_EXCEPTION));
+            } else if (!call.permissions().may(Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, name)) {
                 outcomes.put(name, CompletableFuture.completedFuture(Errors.TOPIC_AUTHORIZATION_FAILED));
-            } else if (name.equals(GroupCoordinator.TOPIC)) {
+            } else if (isOffsetsTopic) {
                 outcomes.put(name, node.groupsReady().get().handle((none, failure) -> Errors.LEADER_NOT_AVAILABLE));
             } else {
                 allowed.add(name);
@@ -89,7 +93,10 @@ public final class Metadata implements Handler<MetadataRequestData> {
         }
         if (!allowed.isEmpty()) {
             outcomes.putAll(creator.create(
-                    allowed, image.brokers().size(), node.administration().by(call.permissions())::createTopics));
+                    allowed,
+                    image.brokers().size(),
+                    !image.topics().all().isEmpty(),
+                    node.administration().by(call.permissions())::createTopics));
         }
         return outcomes;
     }

@@ -39,7 +39,7 @@ class AutoTopicCreatorTest {
     @ParameterizedTest
     @CsvSource({"1, 1, 1", "1, 2, 2", "3, 3, 3", "5, 5, 3", "3, 9, 3"})
     void shouldGiveATopicUpToThreeReplicas(int voters, int nodes, int replicas) {
-        new AutoTopicCreator(true, voters).create(List.of("orders"), nodes, this::submit);
+        new AutoTopicCreator(true, voters).create(List.of("orders"), nodes, false, this::submit);
 
         assertThat(requests.get(0).getTopics(0).getReplicationFactor()).isEqualTo(replicas);
     }
@@ -48,6 +48,13 @@ class AutoTopicCreatorTest {
     void shouldWaitForTheNodesOfANewClusterInsteadOfCreatingFewerReplicas() {
         assertThat(create(2, "orders").get("orders")).isCompletedWithValue(Errors.LEADER_NOT_AVAILABLE);
         assertThat(requests).isEmpty();
+    }
+
+    @Test
+    void shouldNotWaitForANodeThatWasRemovedFromAClusterInUse() {
+        creator.create(List.of("orders"), 2, true, this::submit);
+
+        assertThat(requests.get(0).getTopics(0).getReplicationFactor()).isEqualTo(2);
     }
 
     @Test
@@ -86,7 +93,7 @@ class AutoTopicCreatorTest {
 
     @Test
     void shouldTryAgainAfterARequestCouldNotBeSubmitted() {
-        creator.create(List.of("orders"), 3, request -> {
+        creator.create(List.of("orders"), 3, false, request -> {
             throw new RejectedExecutionException();
         });
 
@@ -95,7 +102,7 @@ class AutoTopicCreatorTest {
     }
 
     private Map<String, CompletableFuture<Errors>> create(int nodes, String... names) {
-        return creator.create(List.of(names), nodes, this::submit);
+        return creator.create(List.of(names), nodes, false, this::submit);
     }
 
     private CompletableFuture<CreateTopicsResponse> submit(CreateTopicsRequest request) {
