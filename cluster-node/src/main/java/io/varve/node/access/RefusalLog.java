@@ -8,10 +8,12 @@ import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /** What was refused, or would have been: each question once, with its count. <i>Thread-safe.</i> */
@@ -20,9 +22,14 @@ public final class RefusalLog {
     private static final int MOST = 1_000;
     private static final long TELL_AGAIN_MILLIS = 1_000;
 
+    /** One request can name millions of topics or groups, and each of them is authorized by itself. */
+    static final int LINES_PER_SECOND_MAX = 1_000;
+
     private final AuditLog audit;
     private final LongSupplier clock;
     private final Map<Asked, Seen> all = new LinkedHashMap<>(); // guarded by this; the oldest first
+    private final Map<String, Integer> linesByPrincipal = new HashMap<>(); // guarded by this; of the current second
+    private long currentSecond; // guarded by this
 
     /** @param clock milliseconds since 1970 */
     RefusalLog(AuditLog audit, LongSupplier clock) {
@@ -59,7 +66,7 @@ public final class RefusalLog {
             seen.count++;
             seen.untold++;
             seen.lastMillis = now;
-            if (now - seen.toldMillis < TELL_AGAIN_MILLIS) {
+            if (now - seen.toldMillis < TELL_AGAIN_MILLIS || !takeLine(asked.principal(), now)) {
                 return;
             }
             seen.toldMillis = now;
@@ -67,6 +74,15 @@ public final class RefusalLog {
             seen.untold = 0;
         }
         audit.refused(by, question, rule, untold, mode == AccessMode.ENFORCE);
+    }
+
+    private boolean takeLine(String principal, long nowMillis) {
+        long second = TimeUnit.MILLISECONDS.toSeconds(nowMillis);
+        if (second != currentSecond) {
+            currentSecond = second;
+            linesByPrincipal.clear();
+        }
+        return linesByPrincipal.merge(principal, 1, Integer::sum) <= LINES_PER_SECOND_MAX;
     }
 
     /** The latest first. */

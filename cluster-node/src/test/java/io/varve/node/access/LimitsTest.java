@@ -7,11 +7,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.pkitesting.CertificateBuilder;
 import io.varve.kafka.port.Origin;
+import io.varve.metadata.access.AccessMode;
+import io.varve.metadata.access.Asker;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.UserImage;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -26,6 +31,30 @@ class LimitsTest {
 
     private static UserImage user(String name) {
         return new UserImage(name, false, List.of(), 1);
+    }
+
+    @Test
+    void shouldBoundTheAuditLinesOfOnePrincipalAndStillWriteThoseOfOthers() {
+        List<String> lines = new ArrayList<>();
+        AtomicLong millis = new AtomicLong(10_000);
+        RefusalLog log = new RefusalLog(new AuditLog(lines::add), millis::get);
+
+        for (int topic = 0; topic < 3 * RefusalLog.LINES_PER_SECOND_MAX; topic++) {
+            refuse(log, "User:greedy", "topic-" + topic);
+        }
+        refuse(log, "User:polite", "orders");
+        millis.addAndGet(1_000);
+        refuse(log, "User:greedy", "later");
+
+        assertThat(lines).hasSize(RefusalLog.LINES_PER_SECOND_MAX + 2);
+    }
+
+    private static void refuse(RefusalLog log, String principal, String topic) {
+        log.note(
+                Rights.judged(new Asker(principal, FROM.host())),
+                new Question(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic),
+                Optional.empty(),
+                AccessMode.ENFORCE);
     }
 
     @Test
