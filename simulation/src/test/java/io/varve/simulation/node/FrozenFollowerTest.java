@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node that is stopped for 9 to 12 s, runs for 3, and is stopped again. */
+@Tag("slow")
 class FrozenFollowerTest {
     private static final long SECOND = 1_000_000_000L;
     private static final int FROZEN = 4;

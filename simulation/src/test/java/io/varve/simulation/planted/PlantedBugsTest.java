@@ -7,11 +7,13 @@ import com.github.difflib.patch.PatchFailedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** That somebody notices them takes minutes, and is {@code dev/planted-bugs}' business. */
+@Tag("slow")
 class PlantedBugsTest {
     static List<PlantedBug> bugs() throws IOException {
         return PlantedBug.all();
