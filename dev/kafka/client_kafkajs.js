@@ -77,8 +77,11 @@ async function read(by, start) {
       if (Number(message.offset) === ends.get(partition) - 1) unread.delete(partition);
       if (unread.size === 0) resolve();
     };
+    // KafkaJS restarts the consumer if the coordinator is still loading, and then forgets an earlier seek.
+    consumer.on(consumer.events.GROUP_JOIN, () => {
+      for (const { partition, offset } of found) consumer.seek({ topic, partition, offset });
+    });
     consumer.run({ autoCommit: false, eachMessage }).catch(reject);
-    for (const { partition, offset } of found) consumer.seek({ topic, partition, offset });
   });
   await consumer.disconnect();
 }
