@@ -3,6 +3,7 @@ package io.varve.cli.kubernetes;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Instant;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,11 +24,16 @@ record Pod(
 
     private static final String CONTAINER = "varve";
 
+    /** Matches CrashLoopBackOff, ImagePullBackOff, ErrImagePull, CreateContainerConfigError, InvalidImageName and their like. */
+    private static final Pattern LASTING_REASONS = Pattern.compile("BackOff|Err|Invalid");
+
     enum State {
         /** The pod is being deleted, or has not been recreated yet. */
         ABSENT,
-        /** The node has no process: the pod is pending, its image cannot be pulled, or it waits after a crash. */
+        /** The node stays without a process: the pod is not scheduled, its image cannot be pulled, or it keeps crashing. */
         STOPPED,
+        /** The node has no process at this moment, as after a single crash or a reboot. */
+        RESTARTING,
         RUNNING
     }
 
@@ -55,19 +61,29 @@ record Pod(
                 metadata.path("uid").asText(),
                 metadata.path("resourceVersion").asText(),
                 metadata.at("/labels/controller-revision-hash").asText(),
-                isStopped(pod) ? State.STOPPED : State.RUNNING,
+                stateOf(pod),
                 readySince);
     }
 
     /** A status that says nothing about the container counts as running, which is the careful reading. */
-    private static boolean isStopped(JsonNode pod) {
+    private static State stateOf(JsonNode pod) {
         return pod.at("/status/containerStatuses")
                 .valueStream()
                 .filter(container -> container.path("name").asText().equals(CONTAINER))
-                .map(container -> container.path("state"))
-                .map(state -> state.has("waiting") || state.has("terminated"))
+                .map(container -> stateOfContainer(container.path("state")))
                 .findFirst()
-                .orElse(pod.at("/status/phase").asText().equals("Pending"));
+                .orElse(pod.at("/status/phase").asText().equals("Pending") ? State.STOPPED : State.RUNNING);
+    }
+
+    private static State stateOfContainer(JsonNode state) {
+        if (LASTING_REASONS.matcher(state.at("/waiting/reason").asText()).find()) {
+            return State.STOPPED;
+        }
+        return state.has("waiting") || state.has("terminated") ? State.RESTARTING : State.RUNNING;
+    }
+
+    boolean hasNoProcess() {
+        return state == State.STOPPED || state == State.RESTARTING;
     }
 
     boolean isReady() {

@@ -4,6 +4,7 @@ package io.varve.cli.kubernetes;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -37,15 +38,11 @@ record RolloutPlan(StatefulSet set, List<Pod> pods, boolean allowDowntime, Insta
                 .filter(pod ->
                         pod.state() != Pod.State.ABSENT && !pod.revision().equals(set.revision()))
                 .toList();
-        // The new template may be what repairs a stopped pod, so that pod does not wait for a healthy cluster. But
-        // while a
-        // pod with the new template does not run either, the old template is the better chance.
-        List<Pod> stopped =
-                pods.stream().filter(pod -> pod.state() == Pod.State.STOPPED).toList();
-        if (!stopped.isEmpty() && outdated.containsAll(stopped)) {
-            return new Delete(stopped.get(0));
-        }
         List<Pod> unready = pods.stream().filter(pod -> !pod.isReady()).toList();
+        Optional<Pod> repairable = repairable(unready, outdated);
+        if (repairable.isPresent()) {
+            return new Delete(repairable.get());
+        }
         if (unready.isEmpty()) {
             return outdated.isEmpty() ? new Complete() : evictOneOf(outdated, cluster);
         }
@@ -54,6 +51,21 @@ record RolloutPlan(StatefulSet set, List<Pod> pods, boolean allowDowntime, Insta
                 ? evictOneOf(unready, cluster)
                 : new Wait("these pods are not ready: "
                         + String.join(", ", unready.stream().map(Pod::name).toList()));
+    }
+
+    /**
+     * The new template may be what repairs a pod without a process, so such a pod does not wait for a healthy cluster. But the new template may also be
+     * broken. While another pod that is not outdated is unready, only a pod that stays down is replaced; while such a pod has no process, none is.
+     */
+    private static Optional<Pod> repairable(List<Pod> unready, List<Pod> outdated) {
+        List<Pod> replaced =
+                unready.stream().filter(pod -> !outdated.contains(pod)).toList();
+        if (replaced.stream().anyMatch(Pod::hasNoProcess)) {
+            return Optional.empty();
+        }
+        return outdated.stream()
+                .filter(pod -> replaced.isEmpty() ? pod.hasNoProcess() : pod.state() == Pod.State.STOPPED)
+                .findFirst();
     }
 
     private Step evictOneOf(List<Pod> candidates, Supplier<ClusterState> cluster) {

@@ -71,6 +71,9 @@ class RolloutPlanTest {
             old:stopped old:stopped old:unready | delete 1
             new:unready old:stopped old:unready | delete 2
             old:stopped old new:stopped         | not ready: varve-1, varve-3
+            old:restarting old old              | delete 1
+            old:restarting old new:unready      | not ready: varve-1, varve-3
+            old:stopped old new:restarting      | not ready: varve-1, varve-3
             new:stopped old old                 | not ready: varve-1
             old:absent old old                  | not ready: varve-1
             old:unready old:unready old         | not ready: varve-1, varve-2
@@ -93,7 +96,9 @@ class RolloutPlanTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             {"status": {"phase": "Pending"}}                                                    | STOPPED
-            {"status": {"containerStatuses": [{"name": "varve", "state": {"waiting": {}}}]}}    | STOPPED
+            {"status": {"containerStatuses": [{"name": "varve", "state": {"waiting": {}}}]}}    | RESTARTING
+            {"status": {"containerStatuses": [{"name": "varve", "state": {"terminated": {}}}]}} | RESTARTING
+            {"status": {"containerStatuses": [{"name": "varve", "state": {"waiting": {"reason": "CrashLoopBackOff"}}}]}} | STOPPED
             {"status": {"containerStatuses": [{"name": "varve", "state": {"running": {}}}]}}    | RUNNING
             {"status": {"containerStatuses": [{"name": "sidecar", "state": {"waiting": {}}}]}}  | RUNNING
             {"status": {"phase": "Unknown"}}                                                    | RUNNING
@@ -129,6 +134,7 @@ class RolloutPlanTest {
         return switch (word.substring(3)) {
             case ":absent" -> Pod.absent(nodeId, name);
             case ":stopped" -> new Pod(nodeId, name, "", "", revision, Pod.State.STOPPED, null);
+            case ":restarting" -> new Pod(nodeId, name, "", "", revision, Pod.State.RESTARTING, null);
             case ":unready" -> new Pod(nodeId, name, "", "", revision, Pod.State.RUNNING, null);
             case ":fresh" -> new Pod(nodeId, name, "", "", revision, Pod.State.RUNNING, NOW.minusSeconds(29));
             default -> new Pod(nodeId, name, "", "", revision, Pod.State.RUNNING, NOW.minusSeconds(30));
