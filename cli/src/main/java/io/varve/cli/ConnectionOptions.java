@@ -39,6 +39,8 @@ public final class ConnectionOptions {
                             + " else localhost:7171, 7271 or 7371).")
     private @Nullable String bootstrap;
 
+    private @Nullable String found;
+
     @Option(
             names = "--ca",
             paramLabel = "FILE",
@@ -77,7 +79,19 @@ public final class ConnectionOptions {
                 .or(() -> variable(console, "VARVE_BOOTSTRAP"))
                 .or(() -> Profile.given(profile(console).bootstrap()))
                 .or(() -> LocalNodes.bootstrap(LocalNodes.DEFAULT_DIRECTORY))
-                .orElseGet(() -> Reachability.localBootstrap(DEFAULT_PORTS));
+                .orElseGet(() -> defaultBootstrap(console));
+    }
+
+    /** Says so when it uses other ports than the first, because they may belong to another cluster. */
+    private String defaultBootstrap(Console console) {
+        if (found == null) {
+            found = Reachability.localBootstrap(DEFAULT_PORTS);
+            String first = "localhost:" + DEFAULT_PORTS.get(0);
+            if (!found.equals(first)) {
+                console.err().println("note: nothing listens at " + first + ", so this command uses " + found);
+            }
+        }
+        return found;
     }
 
     private boolean isGiven(String option) {

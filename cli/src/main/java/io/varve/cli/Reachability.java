@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,16 +30,18 @@ final class Reachability {
 
     /**
      * Returns the first port alone while it listens, because the others may belong to another cluster and a client
-     * begins at any of its addresses. Otherwise it returns all of them.
+     * begins at any of its addresses. Otherwise it returns the others that listen, or the first if none does.
      */
     static String localBootstrap(List<Integer> ports) {
-        boolean firstListens = whyNot("localhost", ports.get(0), Duration.ZERO) == null;
-        return String.join(
-                ",",
-                ports.stream()
-                        .limit(firstListens ? 1 : ports.size())
+        Predicate<Integer> listens = port -> whyNot("localhost", port, Duration.ZERO) == null;
+        List<String> others = listens.test(ports.get(0))
+                ? List.of()
+                : ports.stream()
+                        .skip(1)
+                        .filter(listens)
                         .map(port -> "localhost:" + port)
-                        .toList());
+                        .toList();
+        return others.isEmpty() ? "localhost:" + ports.get(0) : String.join(",", others);
     }
 
     /** Completes when it is clear that nobody will answer at any of the addresses, with why; looks on a thread of its own. */

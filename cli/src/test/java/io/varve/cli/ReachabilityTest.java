@@ -18,8 +18,7 @@ class ReachabilityTest {
                 ports = List.of(first.getLocalPort(), second.getLocalPort());
                 assertThat(Reachability.localBootstrap(ports)).isEqualTo("localhost:" + ports.get(0));
             }
-            assertThat(Reachability.localBootstrap(ports))
-                    .isEqualTo("localhost:" + ports.get(0) + ",localhost:" + ports.get(1));
+            assertThat(Reachability.localBootstrap(ports)).isEqualTo("localhost:" + ports.get(1));
         }
     }
 }
