@@ -17,10 +17,11 @@ x-environment: &environment
   VARVE_NODE_PEER_BIND: 0.0.0.0:7172
   VARVE_NODE_RAFT_BIND: 0.0.0.0:7173
   VARVE_NODE_LOG_LEVEL: ${VARVE_LOG_LEVEL:-info}
-  # Settings that older images do not know, and ignore in this form. After a git pull, use docker compose up -d --build.
+  # Settings that older images do not know, and ignore in this form.
+  # docs/containers.md says how to build the image again after a git pull.
   VARVE_DEFAULT_AUTO_CREATE_TOPICS_ENABLE: ${VARVE_AUTO_CREATE_TOPICS:-true}
   # A published port does not arrive on the container's loopback.
-  VARVE_DEFAULT_CONSOLE_CLIENTS: any
+  VARVE_DEFAULT_CONSOLE_CLIENTS: ${VARVE_CONSOLE_CLIENTS:-any}
   # none, for a node that is to have no vote though the list above names it.
   VARVE_INITIAL_VOTERS: ${VARVE_INITIAL_VOTERS:-}
   # For varve in the container (docker-compose exec varve-1 varve ...).
