@@ -35,7 +35,7 @@ public final class BatchTimes {
         }
         long newest = Math.max(stated, BatchHeader.baseTimestamp(b, at));
         try {
-            return Math.max(newest, newestOfRecords(b, at));
+            return Math.max(newest, newestOfRecords(b, at, DECOMPRESSED_BYTES_MAX));
         } catch (InvalidBatchException | CodecMissingException unreadable) {
             return newest;
         }
@@ -44,14 +44,14 @@ public final class BatchTimes {
     /**
      * The newest timestamp that the records of a whole batch carry, or {@link #NO_TIMESTAMP}. Allocates nothing per record.
      *
-     * @throws InvalidBatchException if the records are malformed, or TOO_LARGE if they exceed {@link #DECOMPRESSED_BYTES_MAX}
+     * @throws InvalidBatchException if the records are malformed, or TOO_LARGE if they exceed {@code maxDecompressedBytes}
      * @throws CodecMissingException if this process cannot use the codec
      */
-    static long newestOfRecords(ByteBuffer b, int at) {
+    static long newestOfRecords(ByteBuffer b, int at, int maxDecompressedBytes) {
         int count = BatchHeader.recordCount(b, at);
         long newest = NO_TIMESTAMP;
         if (count > 0) {
-            RecordCursor records = RecordCursor.of(b, at, DECOMPRESSED_BYTES_MAX);
+            RecordCursor records = RecordCursor.of(b, at, maxDecompressedBytes);
             long base = BatchHeader.baseTimestamp(b, at);
             for (int i = 0; i < count; i++) {
                 newest = Math.max(newest, base + records.skipReturningTimestampDelta());

@@ -13,6 +13,9 @@ public final class ProducedHeader {
     /** A max timestamp within this distance of the node's clock is taken as the time of sending. */
     private static final long CURRENT_MILLIS = 60_000;
 
+    /** Decompression runs on an event loop, so its work must stay in proportion to the bytes that the client sent. */
+    private static final long COMPRESSION_RATIO_MAX = 128;
+
     private ProducedHeader() {}
 
     /**
@@ -25,7 +28,7 @@ public final class ProducedHeader {
      *       so that retention counts from their arrival.
      * </ul>
      *
-     * @param verifyUnlessCurrent whether a plausible max timestamp is also computed from the records unless it is close to {@code nowMillis}
+     * @param verifyUnlessCurrent whether a plausible max timestamp of several records is also computed from the records unless it is close to {@code nowMillis}
      * @throws InvalidBatchException if the records had to be read and are malformed; the batch is then unchanged
      */
     public static void normalize(ByteBuffer b, int at, long nowMillis, boolean verifyUnlessCurrent) {
@@ -56,11 +59,14 @@ public final class ProducedHeader {
         long stated = BatchHeader.maxTimestamp(b, at);
         boolean plausible =
                 BatchHeader.timestampType(b, at) == TimestampType.CREATE_TIME && BatchTimes.hasPlausibleMax(b, at);
-        if (plausible && (!verifyUnlessCurrent || Math.abs(stated - nowMillis) <= CURRENT_MILLIS)) {
+        boolean single = BatchHeader.recordCount(b, at) == 1 && stated == BatchHeader.baseTimestamp(b, at);
+        if (plausible && (!verifyUnlessCurrent || single || Math.abs(stated - nowMillis) <= CURRENT_MILLIS)) {
             return stated;
         }
         try {
-            long newest = BatchTimes.newestOfRecords(b, at);
+            long limit =
+                    Math.min(BatchTimes.DECOMPRESSED_BYTES_MAX, COMPRESSION_RATIO_MAX * BatchHeader.sizeInBytes(b, at));
+            long newest = BatchTimes.newestOfRecords(b, at, (int) limit);
             return newest == BatchTimes.NO_TIMESTAMP ? nowMillis : newest;
         } catch (InvalidBatchException e) {
             if (e.kind() != BatchCheck.Kind.TOO_LARGE) {

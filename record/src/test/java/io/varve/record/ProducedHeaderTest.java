@@ -105,6 +105,25 @@ class ProducedHeaderTest {
     }
 
     @Test
+    void shouldDecompressOnlyInProportionToTheBytesSent() {
+        ByteBuffer value = ByteBuffer.allocate(1 << 20);
+        ByteBuffer tiny =
+                SampleRecord.batch(BatchCodec.ZSTD, List.of(new SampleRecord(NOW - HOUR, null, value, List.of())));
+        ByteBuffer sent = changed(tiny, b -> b.putLong(BatchHeader.MAX_TIMESTAMP_AT, -1));
+
+        assertThat(BatchHeader.maxTimestamp(normalized(sent, false), 0)).isEqualTo(NOW);
+        assertThat(BatchTimes.newestOfStored(sent, 0)).isEqualTo(NOW - HOUR);
+    }
+
+    @Test
+    void shouldNotReadASingleRecordWhoseHeaderIsConsistent() {
+        ByteBuffer malformed =
+                changed(batch(BatchCodec.GZIP, NOW - HOUR), b -> b.put(BatchHeader.SIZE_BYTES, (byte) 0));
+
+        assertThat(normalized(malformed, true)).isEqualTo(malformed);
+    }
+
+    @Test
     void shouldAllocateNothingPerRecord() {
         long[] times = new long[10_000];
         Arrays.fill(times, NOW);

@@ -168,6 +168,25 @@ class UnsetMaxTimestampTest {
         assertThat(log.retentionStart(NOW + 2 * HOUR, 14)).isEqualTo(14);
     }
 
+    @Test
+    void shouldKeepTheFreshRecordsOfADamagedSegmentAfterASearch() throws Exception {
+        PartitionLog log = log(SEALED);
+        int lastBatch = files.contents(segmentFile(SEALED, "log")).length - 70;
+        files.flipBit(segmentFile(SEALED, "log"), 8L * (lastBatch + BatchHeader.MAGIC_AT));
+
+        assertThat(find(log, NOW)).contains(1L);
+        assertThat(log.retentionStart(NOW, 14)).isZero();
+    }
+
+    @Test
+    void shouldStillExpireASegmentWithAnOldIndexWhoseFirstHeaderIsDamaged() throws Exception {
+        PartitionLog log = log(SEALED);
+        files.flipBit(segmentFile(SEALED, "log"), 8L * BatchHeader.MAGIC_AT);
+
+        assertThatThrownBy(() -> log.retentionStart(NOW + 2 * HOUR, 14)).isInstanceOf(StorageException.class);
+        assertThat(log.retentionStart(NOW + 2 * HOUR, 14)).isEqualTo(14);
+    }
+
     /** A follower receives such batches from its leader's log. They are larger here than what a header walk reads at a time. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

@@ -165,6 +165,7 @@ public final class Produce implements Handler<ProduceRequestData> {
             } else {
                 Sequenced sequenced = sequenced(target, batch); // also if it is refused now: the client will retry it
                 if (topics.here(named, partition) == null) {
+                    willBeRetried(sequenced);
                     refuse(target, named.whyMissing(partition), "");
                 } else {
                     append(target, batch, sequenced);
@@ -211,6 +212,7 @@ public final class Produce implements Handler<ProduceRequestData> {
                         oneDone();
                     },
                     refused -> {
+                        willBeRetried(sequenced);
                         report(ErrorReasons.name(refused.getReason()), refused.getMessage());
                         fail(target, Codes.notStored(refused.getReason()), refused.getMessage());
                         oneDone();
@@ -227,6 +229,9 @@ public final class Produce implements Handler<ProduceRequestData> {
                     unacknowledged.acknowledged(sequenced.batch());
                 }
             } else if (done instanceof AppendResult.Rejected rejected) {
+                if (rejected.reason() != RejectReason.UNKNOWN_PRODUCER_ID) {
+                    willBeRetried(sequenced);
+                }
                 report(rejected.reason().name(), rejected.message());
                 if (rejected.reason() == RejectReason.UNKNOWN_PRODUCER_ID
                         && sequenced != null
@@ -240,7 +245,27 @@ public final class Produce implements Handler<ProduceRequestData> {
                     fail(target, Codes.notStored(rejected.reason()), rejected.message());
                 }
             } else if (done instanceof AppendResult.Indeterminate unknown) {
-                fail(target, Codes.perhapsStored(unknown.reason()), unknown.message());
+                willBeRetried(sequenced);
+                // P40: a batch before the point of resumption was never stored, and clients take a duplicate for
+                // success.
+                boolean mayBeMissing = unknown.reason() == RejectReason.DUPLICATE_SEQUENCE_NUMBER
+                        && sequenced != null
+                        && sequenced.mayResume();
+                if (mayBeMissing) {
+                    fail(
+                            target,
+                            Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
+                            "the batch is older than those that the recreated topic " + target.name()
+                                    + " remembers of its producer");
+                } else {
+                    fail(target, Codes.perhapsStored(unknown.reason()), unknown.message());
+                }
+            }
+        }
+
+        private void willBeRetried(@Nullable Sequenced sequenced) {
+            if (sequenced != null) {
+                unacknowledged.failed(sequenced.batch());
             }
         }
 

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.records;
 
+import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Remembers the last batch of an idempotent producer for a partition until it is acknowledged. That tells whether the next batch is the producer's oldest
- * outstanding one, which matters only while the partition may not know the producer (P40). Other batches are not remembered.
+ * outstanding one, which matters only while the partition may not know the producer (P40). Other batches are remembered only if they fail.
  *
  * <p><i>Thread-safe.</i> The batches of one connection must arrive in the order in which they were sent.
  */
 final class UnacknowledgedBatches {
-    /** Entries of producers that gave up are never acknowledged, so all are dropped at this size. */
+    /** Entries of producers that gave up are never acknowledged, so the oldest entry is dropped at this size. */
     static final int ENTRIES_MAX = 1 << 16;
 
     /** How a batch relates to the producer's previous one. */
@@ -30,16 +30,13 @@ final class UnacknowledgedBatches {
     /** @param connection any number that tells the client's connections apart */
     record Batch(Key key, int connection, short epoch, int sequence) {}
 
-    private final Map<Key, Batch> last = new ConcurrentHashMap<>();
+    private final Map<Key, Batch> last = new LinkedHashMap<>(); // guarded by this
 
     /** @param mayResume whether the producer may have written to a deleted topic of this name */
-    Order arrived(Batch batch, boolean mayResume) {
+    synchronized Order arrived(Batch batch, boolean mayResume) {
         Batch before = last.get(batch.key());
         if (before != null || mayResume || batch.sequence() == 0) {
-            if (before == null && last.size() >= ENTRIES_MAX) {
-                last.clear();
-            }
-            last.put(batch.key(), batch);
+            remember(batch);
         }
         if (before == null || before.epoch() != batch.epoch()) {
             return Order.FIRST;
@@ -51,11 +48,26 @@ final class UnacknowledgedBatches {
         return before.connection() == batch.connection() ? Order.RETRY : Order.FIRST;
     }
 
-    void acknowledged(Batch batch) {
+    /** Also remembers a batch that did not matter when it arrived: its topic may be recreated before the client retries it. */
+    synchronized void failed(Batch batch) {
+        if (!last.containsKey(batch.key())) {
+            remember(batch);
+        }
+    }
+
+    private void remember(Batch batch) { // holds this
+        last.remove(batch.key());
+        last.put(batch.key(), batch);
+        if (last.size() > ENTRIES_MAX) {
+            last.remove(last.keySet().iterator().next());
+        }
+    }
+
+    synchronized void acknowledged(Batch batch) {
         last.remove(batch.key(), batch);
     }
 
-    int size() {
+    synchronized int size() {
         return last.size();
     }
 }

@@ -60,7 +60,17 @@ class UnacknowledgedBatchesTest {
             batches.arrived(new Batch(new Key("orders", 0, id), 1, (short) 0, 0), false);
         }
 
-        assertThat(batches.size()).isBetween(1, UnacknowledgedBatches.ENTRIES_MAX);
+        assertThat(batches.size()).isEqualTo(UnacknowledgedBatches.ENTRIES_MAX);
+        assertThat(arrives(1, 1)).as("only the oldest was dropped").isEqualTo(Order.FOLLOWS);
+    }
+
+    @Test
+    void shouldRememberABatchThatFailedBeforeTheDeletionWasKnown() {
+        Batch refused = new Batch(KEY, 1, (short) 0, 10);
+        batches.arrived(refused, false);
+        batches.failed(refused);
+
+        assertThat(arrives(1, 11)).isEqualTo(Order.FOLLOWS);
     }
 
     private Order arrives(int connection, int sequence) {

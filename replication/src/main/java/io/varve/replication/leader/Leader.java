@@ -160,7 +160,7 @@ public final class Leader {
             long bad = badTimestamp(chunk, nowMillis);
             String problem = settings.timestamps().problem(bad, nowMillis);
             if (problem == null) {
-                assignAndStage(append, resumes, nowMillis);
+                assignAndStage(append, nowMillis);
             } else {
                 append.reject(new AppendResult.Rejected(RejectReason.INVALID_TIMESTAMP, says(problem), bad));
             }
@@ -246,7 +246,7 @@ public final class Leader {
         return settings.timestamps().problem(first, nowMillis) == null ? AppendResult.NO_TIME : first;
     }
 
-    private void assignAndStage(Append append, boolean resumes, long nowMillis) {
+    private void assignAndStage(Append append, long nowMillis) {
         Chunk chunk = append.chunk();
         long baseOffset = log.stagedEndOffset();
         long appendTimeMillis = AppendResult.NO_TIME;
@@ -269,9 +269,6 @@ public final class Leader {
         }
         uncommitted.sent(endOffset, sizeBytes);
         producers.append(producerId, producerEpoch, baseSequence, recordCount, baseOffset, nowMillis);
-        if (resumes) {
-            producers.resumedAt(producerId, baseSequence);
-        }
         unanswered
                 .until(append.acks())
                 .add(baseOffset, endOffset, appendTimeMillis, append.deadlineNanos(), append.completion());

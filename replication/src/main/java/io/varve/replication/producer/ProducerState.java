@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.producer;
 
-import io.varve.record.BatchHeader;
 import java.util.Arrays;
 
 /**
@@ -23,8 +22,6 @@ final class ProducerState {
     private int oldest;
     private int count;
     private long lastSeenMillis;
-    private int resumedAt =
-            BatchHeader.NO_SEQUENCE; // Known only to the leader that accepted it, and not compared (I18).
 
     ProducerState(short epoch) {
         this.epoch = epoch;
@@ -35,7 +32,6 @@ final class ProducerState {
         if (batchEpoch != epoch) {
             epoch = batchEpoch;
             count = 0;
-            resumedAt = BatchHeader.NO_SEQUENCE;
         }
         if (count == REMEMBERED) {
             oldest = (oldest + 1) % REMEMBERED;
@@ -85,16 +81,10 @@ final class ProducerState {
         return -1;
     }
 
-    void resumedAt(int sequence) {
-        resumedAt = sequence;
-    }
-
-    /** Whether the whole range was appended: it lies in the half of the circle before the next sequence, and not before the point of resumption. */
+    /** Whether the whole range lies before the next sequence, in the half of the circle behind it. */
     boolean isBehind(int batchSequence, int records) {
         int back = (nextSequence() - batchSequence) & SEQUENCE_MASK;
-        int appended =
-                resumedAt == BatchHeader.NO_SEQUENCE ? SEQUENCE_MASK : (nextSequence() - resumedAt) & SEQUENCE_MASK;
-        return back >= records && back <= Math.min(appended, SEQUENCE_MASK / 2);
+        return back >= records && back <= SEQUENCE_MASK / 2;
     }
 
     int baseSequence(int i) {

@@ -73,14 +73,6 @@ public final class ProducerStates {
         return byProducer.containsKey(producerId);
     }
 
-    /** Notes that a producer's first batch here had this sequence, so that an earlier one is refused and not taken for a duplicate (P40). */
-    public void resumedAt(long producerId, int baseSequence) {
-        ProducerState state = byProducer.get(producerId);
-        if (state != null) {
-            state.resumedAt(baseSequence);
-        }
-    }
-
     /** Remembers a batch that got its place in the log. */
     public void append(
             long producerId, short epoch, int baseSequence, int recordCount, long baseOffset, long nowMillis) {

@@ -171,18 +171,6 @@ class ProducerStatesTest {
         assertRefused(states.check(PID, EPOCH, 6, 1), RejectReason.OUT_OF_ORDER_SEQUENCE_NUMBER);
     }
 
-    @Test
-    void shouldNotCallABatchBeforeTheResumptionADuplicate() {
-        append(40, 1, 0);
-        states.resumedAt(PID, 40);
-        for (int i = 1; i < 10; i++) {
-            append(40 + i, 1, i);
-        }
-
-        assertRefused(states.check(PID, EPOCH, 39, 1), RejectReason.OUT_OF_ORDER_SEQUENCE_NUMBER);
-        assertThat(states.check(PID, EPOCH, 40, 1)).isInstanceOf(SequenceVerdict.Forgotten.class);
-    }
-
     private void append(int sequence, int records, long offset) {
         states.append(PID, EPOCH, sequence, records, offset, 0);
     }

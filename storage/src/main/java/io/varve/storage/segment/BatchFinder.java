@@ -115,16 +115,16 @@ final class BatchFinder {
 
     /**
      * Replaces the format 1 index of a sealed segment, whose timestamps may be too low. Does nothing for any other segment. The index of a damaged segment
-     * is kept, because only it can find the batches behind the damage.
+     * is kept for offsets, because only it can find the batches behind the damage.
      */
     void verifyTimes(Segment segment, StoreFile file) throws IOException {
-        if (segment.index().hasVerifiedTimes() || !state.segments().sealed().contains(segment)) {
+        if (segment.knowsNewestTimestamp() || !state.segments().sealed().contains(segment)) {
             return;
         }
         if (findNewestTimestamp(segment, file)) {
             rebuild(segment, file, true);
         } else {
-            segment.index().trustTimes();
+            segment.settleForNewestTimestamp();
         }
     }
 

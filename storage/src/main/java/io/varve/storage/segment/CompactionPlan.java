@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionPlan.class);
 
-    /** If a compaction lag is configured, establishes the age of the segments that an earlier release has indexed. Blocks on files, once per segment. */
+    /** If a compaction lag is configured, establishes the age of the oldest segment that an earlier release has indexed. Blocks on files; one segment for each check bounds the reading. */
     static void verifyTimes(LogState state, ColdReads reads) {
         CompactionSettings settings = state.settings().compaction();
         boolean hasLag = settings.minLagMillis() > 0 || settings.maxLagMillis() < Long.MAX_VALUE;
@@ -29,7 +29,7 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
             return;
         }
         for (Segment segment : state.segments().sealed()) {
-            if (segment.index().hasVerifiedTimes()) {
+            if (segment.knowsNewestTimestamp()) {
                 continue;
             }
             try {
@@ -40,6 +40,7 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
             } catch (StorageException e) { // The segment counts as young until the next attempt.
                 LOG.warn("{}: could not verify its timestamps: {}", segment, e.getMessage());
             }
+            return;
         }
     }
 

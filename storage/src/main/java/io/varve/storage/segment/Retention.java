@@ -123,7 +123,14 @@ final class Retention {
             if (held.is(segment, cuts, from, cutoff)) {
                 return start;
             }
-            Expired expired = reads.briefly(segment, (s, file) -> expiredIn(s, file, from, until, cutoff));
+            Expired expired = reads.briefly(segment, (s, file) -> {
+                try {
+                    return expiredIn(s, file, from, until, cutoff);
+                } catch (StorageException damage) {
+                    reads.finder().verifyTimes(s, file); // so that a later check can expire the segment as a whole
+                    throw damage;
+                }
+            });
             start = Math.max(start, expired.end());
             if (expired.heldByMillis() != SegmentIndex.NO_TIMESTAMP) {
                 held = new Held(segment, cuts, Math.max(from, expired.end()), expired.heldByMillis());
@@ -156,7 +163,6 @@ final class Retention {
             walk.step();
         }
         if (walk.problem() != null) {
-            reads.finder().verifyTimes(segment, file); // so that the next check can expire the segment as a whole
             throw reads.finder().damaged(segment, walk);
         }
         return new Expired(end, heldBy);

@@ -30,6 +30,7 @@ final class Segment {
     private volatile long endOffset;
     private volatile long newestTimestamp = SegmentIndex.NO_TIMESTAMP;
     private volatile long sizeBytes;
+    private volatile boolean damagedAndWalked; // volatile: set and read by any reader
     private @Nullable StoreFile file; // guarded by this
     private int users; // guarded by this
     private boolean usedLately; // guarded by this
@@ -68,7 +69,16 @@ final class Segment {
 
     /** No record is newer than this. {@link Long#MAX_VALUE} until the timestamps that an earlier release has indexed are verified. */
     long timestampBound() {
-        return index.hasVerifiedTimes() ? newestTimestamp : Long.MAX_VALUE;
+        return knowsNewestTimestamp() ? newestTimestamp : Long.MAX_VALUE;
+    }
+
+    boolean knowsNewestTimestamp() {
+        return damagedAndWalked || index.hasVerifiedTimes();
+    }
+
+    /** Damage keeps its format 1 index from being replaced. The batches before the damage have to stand for its age. */
+    void settleForNewestTimestamp() {
+        damagedAndWalked = true;
     }
 
     /** Corrects the newest timestamp of a sealed segment. */

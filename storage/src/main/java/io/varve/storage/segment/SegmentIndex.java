@@ -54,14 +54,9 @@ final class SegmentIndex {
         return new IndexEntry(baseOffset, 0, NO_TIMESTAMP);
     }
 
-    /** Whether the timestamps of the entries, and the newest timestamp of the segment, account for every record. */
+    /** Whether the index is of format 2, so that the timestamps of its entries account for every record. */
     boolean hasVerifiedTimes() {
         return timesVerified;
-    }
-
-    /** Uses the timestamps of a format 1 index as they are, until the segment is opened again. */
-    void trustTimes() {
-        timesVerified = true;
     }
 
     /** Remembers one more entry; goes to the files when enough are together. Entries come in the order of the log. */
