@@ -24,13 +24,16 @@ import org.junit.jupiter.api.Test;
 /** A node that is stopped for 9 to 12 s, runs for 3, and is stopped again. */
 @Tag("slow")
 class FrozenFollowerTest {
+    /** Other tests of this process may have left chunks open. */
+    private final long openBefore = Chunk.openCount();
+
     private static final long SECOND = 1_000_000_000L;
     private static final int FROZEN = 4;
     private static final int TIMES = 4;
 
     @AfterEach
     void everyBufferIsGivenBack() {
-        assertThat(Chunk.openCount()).isZero();
+        assertThat(Chunk.openCount()).isEqualTo(openBefore);
     }
 
     @Test

@@ -10,6 +10,9 @@ import org.junit.jupiter.api.Test;
 
 /** P43 by hand: replicas that move, where that hardly ever goes wrong by chance. See {@link ScriptedSchedulesTest}. */
 class MovingReplicasTest {
+    /** Other tests of this process may have left chunks open. */
+    private final long openBefore = Chunk.openCount();
+
     private final Script script = new Script();
 
     @AfterEach
@@ -17,7 +20,7 @@ class MovingReplicasTest {
         String broken = script.broken();
         script.close();
         assertThat(broken).withFailMessage(() -> String.valueOf(broken)).isNull();
-        assertThat(Chunk.openCount()).isZero();
+        assertThat(Chunk.openCount()).isEqualTo(openBefore);
     }
 
     private void append(int leader, int records) {

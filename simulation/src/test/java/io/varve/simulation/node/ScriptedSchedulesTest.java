@@ -24,6 +24,9 @@ import org.junit.jupiter.api.Test;
  * nodes have other defences besides the rule, the schedule says which.
  */
 class ScriptedSchedulesTest {
+    /** Other tests of this process may have left chunks open. */
+    private final long openBefore = Chunk.openCount();
+
     private final Script script = new Script();
 
     @AfterEach
@@ -31,7 +34,7 @@ class ScriptedSchedulesTest {
         String broken = script.broken();
         script.close();
         assertThat(broken).withFailMessage(() -> String.valueOf(broken)).isNull();
-        assertThat(Chunk.openCount()).isZero();
+        assertThat(Chunk.openCount()).isEqualTo(openBefore);
     }
 
     private void append(int leader, int records) {
