@@ -370,13 +370,18 @@ class FollowingTest {
     void shouldForgetProducersLaterThanALeader() { // P41
         try (ReplicaRig rig = following()) {
             rig.session(1, 1, 5, 0);
-            rig.append(1, 1, 5, 0, 0, ReplicaRig.placed(TestBatches.idempotent(9, 0, 0, 1), 0, 1));
-            rig.write();
-            assertThat(rig.replica.producers().orElseThrow().size()).isEqualTo(1);
+            int kept = 16; // however long they are silent
+            for (int offset = 0; offset <= kept; offset++) {
+                int prevEpoch = offset == 0 ? 0 : 1;
+                rig.append(
+                        1, 1, 5, prevEpoch, 0, ReplicaRig.placed(TestBatches.idempotent(offset, 0, 0, 1), offset, 1));
+                rig.write();
+            }
+            assertThat(rig.replica.producers().orElseThrow().size()).isEqualTo(kept + 1);
             rig.replica.expireProducers(rig.now + 200, 100);
-            assertThat(rig.replica.producers().orElseThrow().size()).isEqualTo(1);
+            assertThat(rig.replica.producers().orElseThrow().size()).isEqualTo(kept + 1);
             rig.replica.expireProducers(rig.now + 201, 100);
-            assertThat(rig.replica.producers().orElseThrow().size()).isZero();
+            assertThat(rig.replica.producers().orElseThrow().size()).isEqualTo(kept);
             rig.metadata(1, 1);
         }
     }
