@@ -65,8 +65,10 @@ class HelmUpgradeIT {
         inPod("varve-2", """
                 varve cluster health --watch=1s --exit-when-healthy
                 varve topic create t -p 3 -r 3
-                varve produce t before
                 varve topic alter t --set min.insync.replicas=3
+                # The owner's login is valid on this node only, and another node may be the leader.
+                unset VARVE_OWNER
+                VARVE_PASSWORD='a long password' varve produce t before --user admin --ca /etc/varve-secret/ca.crt
                 """);
     }
 
