@@ -157,7 +157,7 @@ public final class Produce implements Handler<ProduceRequestData> {
                 refuse(target, Errors.INVALID_RECORD, "no records");
             } else if (!isOneBatch(batch)) {
                 refuse(target, Errors.INVALID_RECORD, batch.readableBytes() + " bytes are not one batch of format 2");
-            } else if (named.image() != null && named.image().internal()) { // whoever leads it
+            } else if (named.image() != null && named.image().internal()) { // also on a follower
                 refuse(
                         target,
                         Errors.INVALID_TOPIC_EXCEPTION,
