@@ -16,20 +16,20 @@
   </licenses>
 
   <modules>
-    <module>tidy</module>
+    <module>dev/tidy</module>
     <module>proto</module>
-    <module>record</module>
-    <module>loop</module>
-    <module>transport</module>
+    <module>libs/record</module>
+    <module>libs/loop</module>
+    <module>libs/transport</module>
     <module>storage</module>
     <module>replication</module>
     <module>raft-metadata</module>
-    <module>group-coordinator</module>
-    <module>kafka-listener</module>
+    <module>coordinators/group</module>
+    <module>listeners/kafka</module>
     <module>client</module>
     <module>cluster-node</module>
-    <module>simulation</module>
-    <module>benchmarks</module>
+    <module>dev/simulation</module>
+    <module>dev/benchmarks</module>
     <module>cli</module>
     <module>distribution</module>
     <module>client-shaded</module>
