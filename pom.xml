@@ -24,7 +24,10 @@
     <module>storage</module>
     <module>replication</module>
     <module>raft-metadata</module>
+    <module>coordinators/runtime</module>
     <module>coordinators/group</module>
+    <module>broker</module>
+    <module>listeners/grpc</module>
     <module>listeners/kafka</module>
     <module>client</module>
     <module>cluster-node</module>
@@ -137,6 +140,21 @@
       </dependency>
 
       <!-- Varve's own modules -->
+      <dependency>
+        <groupId>io.varve</groupId>
+        <artifactId>varve-broker</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.varve</groupId>
+        <artifactId>varve-coordinator-runtime</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.varve</groupId>
+        <artifactId>varve-grpc-listener</artifactId>
+        <version>${project.version}</version>
+      </dependency>
       <dependency>
         <groupId>io.varve</groupId>
         <artifactId>varve-group-coordinator</artifactId>

@@ -15,6 +15,10 @@
   <dependencies>
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-coordinator-runtime</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-loop</artifactId>
     </dependency>
     <dependency>

@@ -15,6 +15,10 @@
   <dependencies>
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-broker</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-group-coordinator</artifactId>
     </dependency>
     <dependency>
