@@ -2,10 +2,11 @@
 package io.varve.node.api;
 
 import io.grpc.stub.StreamObserver;
+import io.varve.grpc.call.CallContext;
+import io.varve.grpc.call.Replies;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.machine.FeatureLevels;
-import io.varve.node.access.Rights;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.ClusterServiceGrpc;
@@ -111,13 +112,13 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
         }
         CompletableFuture<ExplainResponse> answer;
         if (!request.getTopic().isEmpty()) {
-            Rights.current().require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, request.getTopic());
+            CallContext.caller().require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, request.getTopic());
             answer = explanations.ofTopic(
                     now,
                     request.getTopic(),
                     request.hasPartition() ? OptionalInt.of(request.getPartition()) : OptionalInt.empty());
         } else if (!request.getGroup().isEmpty()) {
-            Rights.current().require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_GROUP, request.getGroup());
+            CallContext.caller().require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_GROUP, request.getGroup());
             answer = groups.apply(request.getGroup()).thenApply(GroupExplanations::of);
         } else if (request.getNodeId() != 0) {
             answer = health().thenApply(health -> Explanations.ofNode(now, request.getNodeId(), health));
@@ -158,7 +159,7 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
 
     @Override
     public void listNodes(ListNodesRequest request, StreamObserver<ListNodesResponse> observer) {
-        String listener = RequestContext.current().listener();
+        String listener = CallContext.caller().origin().listener();
         Replies.send(
                 disks.reports(image.get())
                         .thenApply(told -> NodeListings.withTraffic(
@@ -169,7 +170,7 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
 
     @Override
     public void listPartitions(ListPartitionsRequest request, StreamObserver<ListPartitionsResponse> observer) {
-        observer.onNext(PartitionListings.list(image.get(), request, Rights.current()));
+        observer.onNext(PartitionListings.list(image.get(), request, CallContext.caller()));
         observer.onCompleted();
     }
 

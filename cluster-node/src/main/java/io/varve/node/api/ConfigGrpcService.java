@@ -2,6 +2,7 @@
 package io.varve.node.api;
 
 import io.grpc.stub.StreamObserver;
+import io.varve.grpc.call.Replies;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.ErrorReasons;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.api;
 
+import io.varve.broker.error.BrokerException;
 import io.varve.metadata.Controller;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
@@ -146,7 +147,7 @@ final class Elections {
     private static void fill(ElectionResult.Builder result, PartitionResult elected) {
         Optional<PartitionImage> state = elected.state();
         state.ifPresent(now -> result.setLeader(now.leader()).setLeaderEpoch(now.leaderEpoch()));
-        elected.error().ifPresent(why -> result.setError(ApiErrors.toError(why, Outcome.OUTCOME_NOT_APPLIED)));
+        elected.error().ifPresent(why -> result.setError(BrokerException.errorOf(why, Outcome.OUTCOME_NOT_APPLIED)));
     }
 
     private static RuntimeException invalid(String message) {

@@ -2,6 +2,7 @@
 package io.varve.node.api;
 
 import io.grpc.stub.StreamObserver;
+import io.varve.grpc.call.Replies;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.InspectDiskRequest;
 import io.varve.proto.internal.v1.InspectDiskResponse;
@@ -62,7 +63,7 @@ public final class InspectionGrpcService extends InspectionServiceGrpc.Inspectio
                 .thenCompose(answer -> answer)
                 .whenComplete((value, failure) -> {
                     if (failure != null) {
-                        observer.onError(ApiErrors.toStatus(failure));
+                        observer.onError(Replies.status(failure));
                     } else {
                         observer.onNext(value);
                         observer.onCompleted();

@@ -3,12 +3,14 @@ package io.varve.node.api;
 
 import com.google.protobuf.Message;
 import io.grpc.Context;
-import io.grpc.Deadline;
 import io.grpc.stub.StreamObserver;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.security.AuditLog;
+import io.varve.broker.security.Caller;
+import io.varve.grpc.call.CallContext;
 import io.varve.kafka.port.Administration;
-import io.varve.kafka.port.Entrance;
-import io.varve.kafka.wire.Refusal;
-import io.varve.node.access.Rights;
+import io.varve.metadata.Controller;
+import io.varve.metadata.command.CommandBody;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AlterReassignmentsRequest;
 import io.varve.proto.v1.AlterReassignmentsResponse;
@@ -30,11 +32,9 @@ import io.varve.proto.v1.ElectLeadersRequest;
 import io.varve.proto.v1.ElectLeadersResponse;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.NodeDisk;
-import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -42,9 +42,6 @@ import java.util.function.Supplier;
 
 /** Asks the public services in the name of clients that speak Kafka's protocol. <i>Thread-safe.</i> */
 public final class KafkaAdministration implements Administration {
-
-    /** Kafka's clients wait for 30 s: they should hear why before that. */
-    private static final long PATIENCE_SECONDS = 25;
 
     /** The most items that the services take in one call. */
     private static final int PART_ITEMS = 1000;
@@ -55,23 +52,34 @@ public final class KafkaAdministration implements Administration {
     private final ServiceSet services;
     private final Supplier<NodeDisk> disk;
     private final Executor calls;
-    private final Rights rights;
+    private final Controller controller;
+    private final AuditLog audit;
+    private final Caller rights;
 
     /** @param calls where services are asked: they may wait */
-    public KafkaAdministration(ServiceSet services, Supplier<NodeDisk> disk, Executor calls) {
-        this(services, disk, calls, Rights.ALL);
+    public KafkaAdministration(
+            ServiceSet services, Supplier<NodeDisk> disk, Controller controller, AuditLog audit, Executor calls) {
+        this(services, disk, controller, audit, calls, Caller.cluster());
     }
 
-    private KafkaAdministration(ServiceSet services, Supplier<NodeDisk> disk, Executor calls, Rights rights) {
+    private KafkaAdministration(
+            ServiceSet services,
+            Supplier<NodeDisk> disk,
+            Controller controller,
+            AuditLog audit,
+            Executor calls,
+            Caller rights) {
         this.rights = rights;
         this.services = services;
         this.disk = disk;
+        this.controller = controller;
+        this.audit = audit;
         this.calls = calls;
     }
 
     @Override
-    public Administration by(Entrance.Permissions who) {
-        return new KafkaAdministration(services, disk, calls, Rights.judged(who.who()));
+    public Administration by(Caller who) {
+        return new KafkaAdministration(services, disk, controller, audit, calls, who);
     }
 
     @Override
@@ -144,6 +152,17 @@ public final class KafkaAdministration implements Administration {
     }
 
     @Override
+    public CompletableFuture<Void> changeSecurity(CommandBody.OfSecurity what) {
+        return controller.change(rights.principal(), what).handle((done, failure) -> {
+            if (failure != null) {
+                throw new BrokerException(BrokerException.errorOf(failure));
+            }
+            audit.changed(rights, what.toString());
+            return done;
+        });
+    }
+
+    @Override
     public NodeDisk disk() {
         return disk.get();
     }
@@ -153,7 +172,7 @@ public final class KafkaAdministration implements Administration {
     private <I, Q, A extends Message> CompletableFuture<A> askInParts(
             BiConsumer<Q, StreamObserver<A>> service, List<I> items, Function<List<I>, Q> request) {
         if (items.size() > ITEMS_MAX) {
-            return CompletableFuture.failedFuture(new Refusal(ErrorReasons.error(
+            return CompletableFuture.failedFuture(new BrokerException(ErrorReasons.error(
                     ErrorReason.ERROR_REASON_POLICY_VIOLATION,
                     "the request names %d topics or partitions, the most is %d: split it"
                             .formatted(items.size(), ITEMS_MAX))));
@@ -171,7 +190,7 @@ public final class KafkaAdministration implements Administration {
     private <Q, A> CompletableFuture<A> ask(BiConsumer<Q, StreamObserver<A>> service, Q request) {
         Answer<A> answer = new Answer<>(new CompletableFuture<>());
         calls.execute(() -> Context.ROOT
-                .withValues(RequestContext.KEY, context(), Rights.KEY, rights)
+                .withValue(CallContext.KEY, new CallContext(rights))
                 .run(() -> {
                     try {
                         service.accept(request, answer);
@@ -180,12 +199,6 @@ public final class KafkaAdministration implements Administration {
                     }
                 }));
         return answer.future();
-    }
-
-    /** No service that is asked here tells addresses, which depend on the listener. */
-    private static RequestContext context() {
-        return new RequestContext(
-                "", "", InetAddress.getLoopbackAddress(), Deadline.after(PATIENCE_SECONDS, TimeUnit.SECONDS));
     }
 
     private record Answer<A>(CompletableFuture<A> future) implements StreamObserver<A> {
@@ -197,8 +210,8 @@ public final class KafkaAdministration implements Administration {
 
         @Override
         public void onError(Throwable failure) {
-            future.completeExceptionally(
-                    new Refusal(ErrorReasons.fromThrowable(failure).orElseGet(() -> ApiErrors.toError(failure))));
+            future.completeExceptionally(new BrokerException(
+                    ErrorReasons.fromThrowable(failure).orElseGet(() -> BrokerException.errorOf(failure))));
         }
 
         @Override

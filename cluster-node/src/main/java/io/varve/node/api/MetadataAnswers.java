@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.api;
 
+import io.varve.broker.security.Caller;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigs;
-import io.varve.node.access.Rights;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.ClusterMetadata;
 import io.varve.proto.v1.Error;
@@ -31,7 +31,7 @@ final class MetadataAnswers {
      * @param listener whose addresses the answer names; a node without such a listener is left out
      * @param rights of whoever asks: other topics are left out
      */
-    ClusterMetadata answer(MetadataImage image, String listener, List<String> names, boolean allTopics, Rights rights) {
+    ClusterMetadata answer(MetadataImage image, String listener, List<String> names, boolean allTopics, Caller rights) {
         var answer = ClusterMetadata.newBuilder()
                 .setClusterId(clusterId)
                 .setControllerId(image.controller().nodeId())
@@ -56,8 +56,8 @@ final class MetadataAnswers {
         return answer.build();
     }
 
-    private static TopicMetadata topic(MetadataImage image, String name, Rights rights) {
-        Error refusal = rights.refusal(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name);
+    private static TopicMetadata topic(MetadataImage image, String name, Caller rights) {
+        Error refusal = rights.denial(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name);
         if (refusal != null) {
             return TopicMetadata.newBuilder().setName(name).setError(refusal).build();
         }

@@ -3,10 +3,10 @@ package io.varve.node.api;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.varve.grpc.call.CallContext;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.metadata.topic.TopicNames;
-import io.varve.node.access.Rights;
 import io.varve.proto.v1.GetMetadataRequest;
 import io.varve.proto.v1.GetMetadataResponse;
 import io.varve.proto.v1.GetServerInfoRequest;
@@ -56,18 +56,19 @@ public final class MetadataGrpcService extends MetadataServiceGrpc.MetadataServi
 
     @Override
     public void getMetadata(GetMetadataRequest request, StreamObserver<GetMetadataResponse> observer) {
-        String listener = RequestContext.current().listener();
+        String listener = CallContext.caller().origin().listener();
         observer.onNext(GetMetadataResponse.newBuilder()
                 .setMetadata(answers.answer(
-                        image.get(), listener, request.getTopicsList(), request.getAllTopics(), Rights.current()))
+                        image.get(), listener, request.getTopicsList(), request.getAllTopics(), CallContext.caller()))
                 .build());
         observer.onCompleted();
     }
 
     @Override
     public void watchMetadata(WatchMetadataRequest request, StreamObserver<WatchMetadataResponse> observer) {
-        watchers.add(request, RequestContext.current().listener(), (ServerCallStreamObserver<WatchMetadataResponse>)
-                observer);
+        watchers.add(
+                request, CallContext.caller().origin().listener(), (ServerCallStreamObserver<WatchMetadataResponse>)
+                        observer);
     }
 
     @Override

@@ -2,10 +2,12 @@
 package io.varve.node.api;
 
 import io.grpc.stub.ServerCallStreamObserver;
+import io.varve.broker.security.Caller;
+import io.varve.grpc.call.CallContext;
+import io.varve.grpc.call.Replies;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
-import io.varve.node.access.Rights;
 import io.varve.proto.v1.ClusterMetadata;
 import io.varve.proto.v1.WatchMetadataRequest;
 import io.varve.proto.v1.WatchMetadataResponse;
@@ -116,7 +118,7 @@ public final class MetadataWatchers implements AutoCloseable {
 
         private final WatchMetadataRequest request;
         private final String listener;
-        private final Rights rights = Rights.current();
+        private final Caller rights = CallContext.caller();
         private final ServerCallStreamObserver<WatchMetadataResponse> out;
         private final long signNanos;
         private @Nullable ClusterMetadata lastSent;
@@ -166,7 +168,7 @@ public final class MetadataWatchers implements AutoCloseable {
 
         void end(RuntimeException why) {
             if (!out.isCancelled()) {
-                out.onError(ApiErrors.toStatus(why));
+                out.onError(Replies.status(why));
             }
         }
 

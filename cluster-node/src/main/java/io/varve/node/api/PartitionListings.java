@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.api;
 
+import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.node.access.Rights;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -31,7 +31,7 @@ final class PartitionListings {
     private PartitionListings() {}
 
     /** Throws the status that ends the call if the page is none. */
-    static ListPartitionsResponse list(MetadataImage image, ListPartitionsRequest request, Rights rights) {
+    static ListPartitionsResponse list(MetadataImage image, ListPartitionsRequest request, Caller rights) {
         int pageSize = pageSize(request.getPageSize());
         Place after = Place.of(request.getPageToken());
         var answer = ListPartitionsResponse.newBuilder();
@@ -90,7 +90,7 @@ final class PartitionListings {
     }
 
     private static List<TopicImage> topics(
-            MetadataImage image, ListPartitionsRequest request, ListPartitionsResponse.Builder answer, Rights rights) {
+            MetadataImage image, ListPartitionsRequest request, ListPartitionsResponse.Builder answer, Caller rights) {
         if (request.getTopicsCount() == 0) {
             return image.topics().all().stream()
                     .filter(topic -> request.getIncludeInternal() || !topic.internal())
@@ -100,7 +100,7 @@ final class PartitionListings {
         }
         List<TopicImage> named = new ArrayList<>();
         for (String name : request.getTopicsList().stream().distinct().sorted().toList()) {
-            Error refusal = rights.refusal(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name);
+            Error refusal = rights.denial(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name);
             if (refusal != null) {
                 answer.addErrors(refusal);
                 continue;

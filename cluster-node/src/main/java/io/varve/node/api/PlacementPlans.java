@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.api;
 
+import io.varve.broker.error.BrokerException;
 import io.varve.metadata.balance.Goal;
 import io.varve.metadata.balance.Plan;
 import io.varve.metadata.balance.Plan.NodeShares;
@@ -80,7 +81,7 @@ final class PlacementPlans {
         var answer = PlanReassignmentsResponse.newBuilder();
         plan.moves().forEach(move -> answer.addReassignments(reassignment(move)));
         plan.nodes().forEach(node -> answer.addNodes(share(node)));
-        plan.problems().forEach(why -> answer.addProblems(ApiErrors.toError(why, Outcome.OUTCOME_NOT_APPLIED)));
+        plan.problems().forEach(why -> answer.addProblems(BrokerException.errorOf(why, Outcome.OUTCOME_NOT_APPLIED)));
         return answer.build();
     }
 

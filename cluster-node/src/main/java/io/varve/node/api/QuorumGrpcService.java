@@ -2,6 +2,7 @@
 package io.varve.node.api;
 
 import io.grpc.stub.StreamObserver;
+import io.varve.grpc.call.Replies;
 import io.varve.metadata.MetadataRejection;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.quorum.KnownVoters;

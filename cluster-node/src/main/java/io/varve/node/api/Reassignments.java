@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.api;
 
+import io.varve.broker.error.BrokerException;
 import io.varve.metadata.Controller;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
@@ -94,7 +95,7 @@ final class Reassignments {
             if (one.move().isPresent()) {
                 results.next()
                         .error()
-                        .ifPresent(why -> result.setError(ApiErrors.toError(why, Outcome.OUTCOME_NOT_APPLIED)));
+                        .ifPresent(why -> result.setError(BrokerException.errorOf(why, Outcome.OUTCOME_NOT_APPLIED)));
             }
             answer.addResults(result);
         }

@@ -2,8 +2,8 @@
 package io.varve.node.api;
 
 import io.grpc.stub.StreamObserver;
+import io.varve.broker.security.DenialLog;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.node.access.RefusalLog;
 import io.varve.node.peer.PeerChannels;
 import io.varve.proto.internal.v1.ReadRefusalsRequest;
 import io.varve.proto.internal.v1.ReadRefusalsResponse;
@@ -22,12 +22,12 @@ public final class Refusals extends RefusalServiceGrpc.RefusalServiceImplBase {
 
     private final int nodeId;
     private final Supplier<MetadataImage> image;
-    private final RefusalLog own;
+    private final DenialLog own;
     private final PeerQuestions peers;
 
     /** @param patience how long another node may take to answer */
     public Refusals(
-            int nodeId, Supplier<MetadataImage> image, RefusalLog own, PeerChannels channels, Duration patience) {
+            int nodeId, Supplier<MetadataImage> image, DenialLog own, PeerChannels channels, Duration patience) {
         this.nodeId = nodeId;
         this.image = image;
         this.own = own;

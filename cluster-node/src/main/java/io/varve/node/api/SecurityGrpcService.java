@@ -2,6 +2,11 @@
 package io.varve.node.api;
 
 import io.grpc.stub.StreamObserver;
+import io.varve.broker.security.AccessControl;
+import io.varve.broker.security.Caller;
+import io.varve.broker.security.Secrets;
+import io.varve.grpc.call.CallContext;
+import io.varve.grpc.call.Replies;
 import io.varve.metadata.Controller;
 import io.varve.metadata.access.AccessRules;
 import io.varve.metadata.access.Asker;
@@ -14,9 +19,6 @@ import io.varve.metadata.command.CommandBody.RevokeCertificate;
 import io.varve.metadata.command.CommandBody.SetAccessMode;
 import io.varve.metadata.command.CommandBody.SetQuota;
 import io.varve.metadata.command.CommandBody.SetUser;
-import io.varve.node.access.AccessControl;
-import io.varve.node.access.Rights;
-import io.varve.node.access.Secrets;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ChangeRulesRequest;
 import io.varve.proto.v1.ChangeRulesResponse;
@@ -75,7 +77,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
 
     @Override
     public void whoAmI(WhoAmIRequest request, StreamObserver<WhoAmIResponse> observer) {
-        String principal = Rights.current().who().principal();
+        String principal = CallContext.caller().who().principal();
         observer.onNext(WhoAmIResponse.newBuilder()
                 .setPrincipal(principal)
                 .setSuperUser(image().isSuper(principal))
@@ -101,7 +103,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
 
     @Override
     public void setUser(SetUserRequest request, StreamObserver<SetUserResponse> observer) {
-        Rights rights = Rights.current();
+        Caller rights = CallContext.caller();
         boolean isOwnPassword = rights.who().principal().equals(Asker.USER + request.getName())
                 && !request.hasSuperUser()
                 && request.getVerifiersCount() > 0;
@@ -160,7 +162,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
     }
 
     private <T> void change(String what, OfSecurity body, T done, StreamObserver<T> observer) {
-        Rights by = Rights.current();
+        Caller by = CallContext.caller();
         Replies.send(
                 controller.change(by.who().principal(), body).thenApply(none -> {
                     control.audit().changed(by, what);

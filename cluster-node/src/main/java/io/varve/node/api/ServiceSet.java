@@ -3,7 +3,7 @@ package io.varve.node.api;
 
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
-import io.varve.node.access.LoginGrpcService;
+import io.varve.grpc.security.LoginGrpcService;
 import io.varve.node.data.ConsumeGrpcService;
 import io.varve.node.data.ProduceGrpcService;
 import io.varve.node.data.RecordGrpcService;

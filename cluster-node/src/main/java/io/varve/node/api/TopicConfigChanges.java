@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.api;
 
+import io.varve.broker.error.BrokerException;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
@@ -73,7 +74,7 @@ final class TopicConfigChanges {
         var early = FeatureLevels.refusal(image.get(), change.getTopic(), change.getSetMap());
         if (early.isPresent()) {
             return CompletableFuture.completedFuture(
-                    result.setError(ApiErrors.toError(early.get(), Outcome.OUTCOME_NOT_APPLIED))
+                    result.setError(BrokerException.errorOf(early.get(), Outcome.OUTCOME_NOT_APPLIED))
                             .build());
         }
         SortedMap<String, Optional<String>> changes = TopicConfigAnswers.changes(change);
@@ -84,7 +85,7 @@ final class TopicConfigChanges {
                 .thenCompose(done -> partitions.whenApplied(image.get().index()))
                 .handle((done, failure) -> {
                     if (failure != null) {
-                        Error refused = ApiErrors.toError(failure);
+                        Error refused = BrokerException.errorOf(failure);
                         return result.setError(
                                 limit.map(more -> both(refused, more)).orElse(refused));
                     }

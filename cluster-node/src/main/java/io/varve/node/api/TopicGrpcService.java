@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.api;
 
+import io.grpc.Deadline;
 import io.grpc.stub.StreamObserver;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.security.Caller;
+import io.varve.grpc.call.CallContext;
+import io.varve.grpc.call.Replies;
 import io.varve.metadata.Controller;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.CommandResult.TopicResult;
@@ -11,7 +16,6 @@ import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.KafkaConfigs;
 import io.varve.metadata.topic.TopicConfigs;
 import io.varve.metadata.topic.TopicNames;
-import io.varve.node.access.Rights;
 import io.varve.node.data.RecordDeletions;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
@@ -46,6 +50,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Topics: asks the controller for changes, answers questions from the image. <i>Thread-safe.</i> */
@@ -105,7 +110,7 @@ public final class TopicGrpcService extends TopicServiceGrpc.TopicServiceImplBas
     /** Why this node refuses the topic without asking the controller. */
     private Optional<Error> problem(MetadataImage now, NewTopicSpec spec) {
         return FeatureLevels.refusal(now, spec.name(), spec.configs())
-                .map(early -> ApiErrors.toError(early, Outcome.OUTCOME_NOT_APPLIED))
+                .map(early -> BrokerException.errorOf(early, Outcome.OUTCOME_NOT_APPLIED))
                 .or(() -> limits.problem(spec));
     }
 
@@ -139,7 +144,7 @@ public final class TopicGrpcService extends TopicServiceGrpc.TopicServiceImplBas
     @Override
     public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> observer) {
         var response = ListTopicsResponse.newBuilder();
-        Rights rights = Rights.current();
+        Caller rights = CallContext.caller();
         image.get().topics().all().stream()
                 .filter(topic -> (request.getIncludeInternal() || !topic.internal()) && rights.seesTopic(topic.name()))
                 .sorted(Comparator.comparing(TopicImage::name))
@@ -173,7 +178,10 @@ public final class TopicGrpcService extends TopicServiceGrpc.TopicServiceImplBas
     @Override
     public void deleteRecords(DeleteRecordsRequest request, StreamObserver<DeleteRecordsResponse> observer) {
         requireItems("partitions", request.getPartitionsCount());
-        Replies.send(deletions.delete(request, RequestContext.current().deadline()), observer);
+        Replies.send(
+                deletions.delete(
+                        request, Deadline.after(CallContext.caller().timeLeft().toNanos(), TimeUnit.NANOSECONDS)),
+                observer);
     }
 
     @Override
@@ -208,9 +216,11 @@ public final class TopicGrpcService extends TopicServiceGrpc.TopicServiceImplBas
                 .createPartitions(wanted.getName(), wanted.getPartitions(), assignments, validateOnly)
                 .handle((done, failure) -> {
                     if (failure != null) {
-                        return answer.setError(ApiErrors.toError(failure)).build();
+                        return answer.setError(BrokerException.errorOf(failure)).build();
                     }
-                    done.error().ifPresent(why -> answer.setError(ApiErrors.toError(why, Outcome.OUTCOME_NOT_APPLIED)));
+                    done.error()
+                            .ifPresent(
+                                    why -> answer.setError(BrokerException.errorOf(why, Outcome.OUTCOME_NOT_APPLIED)));
                     return answer.setPartitions(done.partitions()).build();
                 });
     }
@@ -234,7 +244,7 @@ public final class TopicGrpcService extends TopicServiceGrpc.TopicServiceImplBas
     private static CreateTopicResult created(TopicResult result, boolean validateOnly) {
         var answer = CreateTopicResult.newBuilder().setName(result.name());
         if (result.error().isPresent()) {
-            return answer.setError(ApiErrors.toError(result.error().get(), Outcome.OUTCOME_NOT_APPLIED))
+            return answer.setError(BrokerException.errorOf(result.error().get(), Outcome.OUTCOME_NOT_APPLIED))
                     .build();
         }
         if (!validateOnly) {
@@ -247,7 +257,7 @@ public final class TopicGrpcService extends TopicServiceGrpc.TopicServiceImplBas
 
     private static DeleteTopicResult deleted(TopicResult result) {
         var answer = DeleteTopicResult.newBuilder().setName(result.name());
-        result.error().ifPresent(error -> answer.setError(ApiErrors.toError(error, Outcome.OUTCOME_NOT_APPLIED)));
+        result.error().ifPresent(error -> answer.setError(BrokerException.errorOf(error, Outcome.OUTCOME_NOT_APPLIED)));
         return answer.build();
     }
 

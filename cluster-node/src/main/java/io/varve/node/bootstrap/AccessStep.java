@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.listener.CallObserver;
+import io.varve.broker.listener.ListenerPolicy;
+import io.varve.broker.security.AccessControl;
+import io.varve.broker.security.AuditLog;
+import io.varve.broker.security.Authentication;
+import io.varve.broker.security.Caller;
+import io.varve.broker.security.OwnerFile;
+import io.varve.broker.security.Passwords;
+import io.varve.grpc.call.CallInterceptor;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.Asker;
 import io.varve.metadata.access.SecurityImage;
@@ -8,17 +17,7 @@ import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
-import io.varve.node.access.AccessControl;
-import io.varve.node.access.AuditLog;
-import io.varve.node.access.Authenticator;
-import io.varve.node.access.Founding;
-import io.varve.node.access.KafkaEntrance;
-import io.varve.node.access.LoginGrpcService;
-import io.varve.node.access.OwnerFile;
-import io.varve.node.access.Passwords;
-import io.varve.node.access.Rights;
-import io.varve.node.access.Tokens;
-import io.varve.node.api.CallInterceptor;
+import io.varve.node.api.ServiceSet;
 import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.ListenerConfig;
@@ -51,12 +50,12 @@ final class AccessStep implements NodeStep {
     private final NodeHealth health;
     private final SteadyTimer timer;
     private final OwnerFile owner = OwnerFile.draw();
-    private final Tokens tokens = new Tokens(System::nanoTime);
     private final LongAdder unchecked = new LongAdder();
     private final AtomicReference<SecurityImage> seen = new AtomicReference<>();
     private final ChangeBell changes;
     private @Nullable AccessControl control;
     private @Nullable Passwords passwords;
+    private @Nullable Authentication authentication;
 
     AccessStep(
             NetworkConfig network,
@@ -83,9 +82,9 @@ final class AccessStep implements NodeStep {
     @Override
     public void start() throws StartFailure {
         var source = metadata.source();
-        Founding founding;
+        InitialSecurity founding;
         try {
-            founding = new Founding(network, source.image());
+            founding = new InitialSecurity(network, source.image());
         } catch (IllegalArgumentException e) {
             throw new StartFailure(
                     Reason.INVALID_CONFIG,
@@ -97,6 +96,7 @@ final class AccessStep implements NodeStep {
         control =
                 new AccessControl(source::image, founding.isBornSecure() ? AccessMode.ENFORCE : AccessMode.OFF, audit);
         passwords = new Passwords(this::image, audit, System::nanoTime);
+        authentication = new Authentication(passwords, certificate.ofClients()::problem, owner, control);
         changes.listen(this::imageChanged);
         imageChanged();
         if (network.listeners().stream().anyMatch(ListenerConfig::tls)) {
@@ -124,7 +124,7 @@ final class AccessStep implements NodeStep {
         control().calls().endWhatIsVoid();
     }
 
-    private void found(Founding founding) {
+    private void found(InitialSecurity founding) {
         Optional<CommandBody.OfSecurity> next = founding.next(image());
         if (next.isEmpty()) {
             health.clear(COMPONENT);
@@ -135,8 +135,9 @@ final class AccessStep implements NodeStep {
                 : controller
                         .controller()
                         .change(Asker.CLUSTER, next.get())
-                        .thenRun(() ->
-                                control().audit().changed(Rights.ALL, next.get().toString()));
+                        .thenRun(() -> control()
+                                .audit()
+                                .changed(Caller.cluster(), next.get().toString()));
         // What counts is the image: another node may have been faster.
         var unused = asked.whenComplete((done, failure) -> later(() -> found(founding), FOUNDING_PAUSE_MILLIS));
     }
@@ -166,25 +167,12 @@ final class AccessStep implements NodeStep {
         return unchecked.sum();
     }
 
-    private Authenticator authenticator() {
-        return new Authenticator(Objects.requireNonNull(passwords), tokens, certificate.ofClients(), owner, control());
+    Authentication authentication() {
+        return Objects.requireNonNull(authentication);
     }
 
-    Tokens tokens() {
-        return tokens;
-    }
-
-    LoginGrpcService logins() {
-        return new LoginGrpcService(Objects.requireNonNull(passwords), tokens);
-    }
-
-    KafkaEntrance forKafka() {
-        return new KafkaEntrance(
-                Objects.requireNonNull(passwords), control(), controller.controller(), authenticator());
-    }
-
-    CallInterceptor.Gate gate() {
-        return new CallInterceptor.Gate(authenticator(), control(), unchecked);
+    CallInterceptor interceptor(ListenerPolicy listener, ServiceSet services, CallObserver observer) {
+        return new CallInterceptor(listener, authentication(), unchecked, services.definitions(), observer);
     }
 
     @Override

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.node.api.CallObserver;
+import io.varve.broker.listener.CallObserver;
+import io.varve.broker.listener.ListenerPolicy;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NetworkConfig;
 import io.varve.node.console.ConsoleCalls;
@@ -41,18 +42,14 @@ final class ConsoleStep implements NodeStep {
                 .findFirst()
                 .orElseThrow()
                 .name();
-        var way = new ListenerConfig(
-                name,
-                ListenerConfig.Protocol.GRPC,
-                http.address(),
-                http.address(),
-                false,
-                shown != null,
-                network.consoleMustLogIn(),
-                null);
+        var policy = new ListenerPolicy(name, shown != null, network.consoleMustLogIn());
         console = new ConsoleHandler(
                 new SameSite(shown == null ? null : shown::covers, network.isConsoleRemote()),
-                new ConsoleCalls(way, services.set(), access.gate(), access.tokens(), observer));
+                new ConsoleCalls(
+                        name,
+                        services.set(),
+                        access.authentication(),
+                        access.interceptor(policy, services.set(), observer)));
         http.serve(console);
     }
 

@@ -82,7 +82,7 @@ final class GroupsStep implements NodeStep {
                 .add(new GroupForwardGrpcService(
                         coordinator(),
                         coordinators,
-                        base.access().control(),
+                        base.access().authentication(),
                         base.threads().calls()));
         GroupGrpcService service = new GroupGrpcService(
                 coordinator(),

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.listener.CallObserver;
+import io.varve.broker.listener.ClientListener;
+import io.varve.grpc.GrpcListener;
 import io.varve.kafka.KafkaListener;
 import io.varve.kafka.cluster.AutoTopicCreator;
-import io.varve.kafka.wire.Traffic;
-import io.varve.node.api.CallObserver;
-import io.varve.node.api.ClientListener;
 import io.varve.node.api.NodeTroubles;
-import io.varve.node.api.PublicListener;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NodeConfig;
@@ -21,7 +20,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,18 +80,20 @@ final class ListenersStep implements NodeStep {
                         listener,
                         switch (listener.protocol()) {
                             case GRPC ->
-                                PublicListener.start(
-                                        listener, socket, services.set(), access.gate(), factory, observer);
+                                GrpcListener.start(
+                                        socket,
+                                        services.set().definitions(),
+                                        access.interceptor(listener.policy(), services.set(), observer),
+                                        factory);
                             case KAFKA ->
-                                new OpenKafka(KafkaListener.start(
-                                        listener.name(),
+                                KafkaListener.start(
+                                        listener.policy(),
                                         socket,
                                         threads.network(),
-                                        listener.mustLogIn(),
                                         config.memory().maxBatchBytes(),
                                         services.kafka(),
                                         creator,
-                                        new KafkaTraffic(observer)));
+                                        observer);
                         });
             } catch (IOException e) {
                 StartFailure failure = Addresses.failure(setting, listener.bind(), e);
@@ -178,52 +178,6 @@ final class ListenersStep implements NodeStep {
         }
         for (ClientListener listener : listeners.values()) {
             listener.close();
-        }
-    }
-
-    /** What is open there waits for its client, who comes again elsewhere. */
-    private record OpenKafka(KafkaListener listener) implements ClientListener {
-
-        @Override
-        public int port() {
-            return listener.port();
-        }
-
-        @Override
-        public void drain() {
-            listener.drain();
-        }
-
-        @Override
-        public void awaitIdle(long nanos) {}
-
-        @Override
-        public void close() {
-            listener.close();
-        }
-    }
-
-    /** Counts requests of Kafka's protocol among the other calls. */
-    private record KafkaTraffic(CallObserver observer) implements Traffic {
-
-        private static final Map<String, String> METHODS = new ConcurrentHashMap<>();
-
-        private static String method(String request) {
-            return METHODS.computeIfAbsent(request, "kafka/"::concat);
-        }
-
-        @Override
-        public void begun(String request, int batchBytes) {
-            observer.started(method(request));
-            observer.received(method(request), batchBytes);
-        }
-
-        @Override
-        public void ended(String request, int batchBytes, boolean told) {
-            if (told) {
-                observer.sent(method(request), batchBytes);
-            }
-            observer.ended(method(request), told ? "OK" : "CANCELLED");
         }
     }
 }

@@ -2,12 +2,13 @@
 package io.varve.node.bootstrap;
 
 import io.netty.buffer.PooledByteBufAllocator;
+import io.varve.broker.error.BrokerException;
+import io.varve.grpc.security.LoginGrpcService;
 import io.varve.kafka.port.KafkaNode;
 import io.varve.metadata.MetadataSource;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.topic.TopicLimits;
-import io.varve.node.api.ApiErrors;
 import io.varve.node.api.AskedLeaders;
 import io.varve.node.api.ClusterGrpcService;
 import io.varve.node.api.ConfigGrpcService;
@@ -143,7 +144,7 @@ final class ServicesStep implements NodeStep {
                                 base.threads().calls()),
                         quorum(source),
                         security(source),
-                        base.access().logins()),
+                        new LoginGrpcService(base.access().authentication())),
                 metadata,
                 new ProduceGrpcService(plane, producerIds),
                 new ConsumeGrpcService(plane, elsewhere),
@@ -154,10 +155,15 @@ final class ServicesStep implements NodeStep {
                 base.data().directory().identity().clusterId(),
                 source::image,
                 new KafkaRecords(plane, producerIds, deleted),
-                new KafkaAdministration(set, this::ownDisk, base.threads().calls()),
+                new KafkaAdministration(
+                        set,
+                        this::ownDisk,
+                        base.controller().controller(),
+                        base.access().control().audit(),
+                        base.threads().calls()),
                 groups.coordinator(),
                 groups::ready,
-                base.access().forKafka());
+                base.access().authentication());
         base.peers().listener().add(new ForwardGrpcService(plane));
     }
 
@@ -231,7 +237,7 @@ final class ServicesStep implements NodeStep {
         Refusals refusals = new Refusals(
                 config.identity().id(),
                 source::image,
-                base.access().control().refusals(),
+                base.access().control().denials(),
                 base.peers().channels(),
                 AskedLeaders.PATIENCE);
         base.peers().listener().add(refusals);
@@ -335,7 +341,7 @@ final class ServicesStep implements NodeStep {
     private static ProducerIds producerIds(ProducerIdBlocks blocks) {
         return () -> blocks.next().handle((id, failure) -> {
             if (failure != null) {
-                throw ApiErrors.toAnswer(failure);
+                throw new BrokerException(BrokerException.errorOf(failure));
             }
             return id;
         });

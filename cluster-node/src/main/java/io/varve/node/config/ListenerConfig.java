@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
+import io.varve.broker.listener.ListenerPolicy;
 import java.nio.file.Path;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -44,5 +45,9 @@ public record ListenerConfig(
     /** The same with other addresses. */
     public ListenerConfig at(HostPort otherBind, HostPort otherAdvertised) {
         return new ListenerConfig(name, protocol, otherBind, otherAdvertised, optional, tls, mustLogIn, tlsDirectory);
+    }
+
+    public ListenerPolicy policy() {
+        return new ListenerPolicy(name, tls, mustLogIn);
     }
 }

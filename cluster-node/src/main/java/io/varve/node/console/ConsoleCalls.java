@@ -15,17 +15,13 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.varve.kafka.port.Origin;
-import io.varve.metadata.access.UserImage;
+import io.varve.broker.security.Authentication;
+import io.varve.broker.security.Origin;
+import io.varve.grpc.call.CallInterceptor;
+import io.varve.grpc.call.Replies;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
-import io.varve.node.access.Authenticator;
-import io.varve.node.access.Tokens;
-import io.varve.node.api.ApiErrors;
-import io.varve.node.api.CallInterceptor;
-import io.varve.node.api.CallObserver;
 import io.varve.node.api.ServiceSet;
-import io.varve.node.config.ListenerConfig;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.LoginResponse;
@@ -79,22 +75,16 @@ public final class ConsoleCalls implements AutoCloseable {
     private final SteadyTimer deadlines = new SteadyTimer("console-deadlines", TaskWatch.NONE);
 
     private final String listener;
-    private final Authenticator authenticator;
-    private final Tokens tokens;
+    private final Authentication authentication;
     private final CallInterceptor interceptor;
     private final Map<String, ServerMethodDefinition<?, ?>> methods;
 
     public ConsoleCalls(
-            ListenerConfig way, ServiceSet services, CallInterceptor.Gate gate, Tokens tokens, CallObserver observer) {
+            String listener, ServiceSet services, Authentication authentication, CallInterceptor interceptor) {
         List<ServerServiceDefinition> all = services.definitions();
-        this.listener = way.name();
-        this.authenticator = gate.authenticator();
-        this.tokens = tokens;
-        this.interceptor = new CallInterceptor(
-                way,
-                gate,
-                all.stream().map(ServerServiceDefinition::getServiceDescriptor).toList(),
-                observer);
+        this.listener = listener;
+        this.authentication = authentication;
+        this.interceptor = interceptor;
         this.methods = all.stream()
                 .flatMap(service -> service.getMethods().stream())
                 .filter(method -> OFFERED.contains(name(method)))
@@ -122,18 +112,15 @@ public final class ConsoleCalls implements AutoCloseable {
     /** A token for a password, so that the page need not keep that. */
     private LoginResponse login(HttpExchange from) {
         InetAddress address = from.getRemoteAddress().getAddress();
-        var way = new Authenticator.Way(
-                new Origin(listener, address.getHostAddress()), address.isLoopbackAddress(), tls(from), true);
+        var way = new Authentication.HttpConnection(
+                new Origin(listener, address), address.isLoopbackAddress(), tls(from), true);
         String shown = from.getRequestHeaders().getFirst("Authorization");
         // A token that bought the next one would never end.
         if (shown == null || !shown.toLowerCase(Locale.ROOT).startsWith("basic ")) {
             throw invalid("a login needs a name and a password, as Authorization: Basic");
         }
-        UserImage user =
-                Objects.requireNonNull(await(authenticator.prove(shown, way)).user());
-        return LoginResponse.newBuilder()
-                .setToken(tokens.issue(user))
-                .setLifetimeMs(Tokens.LIFETIME.toMillis())
+        return authentication
+                .issueToken(await(authentication.byHeader(shown, way)))
                 .build();
     }
 
@@ -185,7 +172,7 @@ public final class ConsoleCalls implements AutoCloseable {
         try {
             return answer.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
-            throw ApiErrors.toStatus(Objects.requireNonNullElse(e.getCause(), e));
+            throw Replies.status(Objects.requireNonNullElse(e.getCause(), e));
         } catch (TimeoutException e) {
             throw ErrorReasons.toStatus(ErrorReasons.error(
                     ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,

@@ -9,8 +9,8 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.varve.grpc.call.Replies;
 import io.varve.loop.BoundedPool;
-import io.varve.node.api.ApiErrors;
 import io.varve.node.http.HttpEndpoint;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
@@ -98,7 +98,7 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
         try {
             send(exchange, 200, JSON, json(calls.call(method, new String(body, UTF_8), exchange)));
         } catch (RuntimeException e) {
-            StatusRuntimeException failure = ApiErrors.toStatus(e);
+            StatusRuntimeException failure = Replies.status(e);
             Error error = ErrorReasons.fromThrowable(failure)
                     .orElseGet(() -> Error.newBuilder()
                             .setMessage(String.valueOf(failure.getMessage()))

@@ -10,6 +10,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.varve.grpc.call.Replies;
 import io.varve.proto.v1.ConsumeServiceGrpc;
 import io.varve.proto.v1.ListOffsetsRequest;
 import io.varve.proto.v1.ListOffsetsResponse;
@@ -68,7 +69,7 @@ public final class ConsumeGrpcService implements BindableService, AutoCloseable 
                                 .addAllResults(found)
                                 .build())
                 : queries.answer(request);
-        UnaryAnswers.send(answer, observer, plane.answers(), () -> {});
+        Replies.send(answer, observer, plane.answers(), () -> {});
     }
 
     /** Streams that clients have open. */

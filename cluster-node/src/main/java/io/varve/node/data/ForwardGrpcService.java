@@ -3,6 +3,7 @@ package io.varve.node.data;
 
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
+import io.varve.grpc.call.Replies;
 import io.varve.proto.internal.v1.ForwardAppendRequest;
 import io.varve.proto.internal.v1.ForwardAppendResponse;
 import io.varve.proto.internal.v1.ForwardDeleteRecordsRequest;
@@ -53,7 +54,7 @@ public final class ForwardGrpcService extends ForwardServiceGrpc.ForwardServiceI
                 .thenCompose(Function.identity())
                 .thenApply(appended ->
                         ForwardAppendResponse.newBuilder().setResponse(appended).build());
-        UnaryAnswers.send(answer, observer, plane.answers());
+        Replies.send(answer, observer, plane.answers(), () -> {});
     }
 
     @Override
@@ -64,7 +65,7 @@ public final class ForwardGrpcService extends ForwardServiceGrpc.ForwardServiceI
         CompletableFuture<ForwardReadResponse> answer = started.thenCompose(Function.identity())
                 .thenApply(found ->
                         ForwardReadResponse.newBuilder().setResponse(found).build());
-        UnaryAnswers.send(answer, observer, plane.answers(), () -> {
+        Replies.send(answer, observer, plane.answers(), () -> {
             var unused = started.thenAccept(reading -> reading.cancel(false));
         });
     }
@@ -79,7 +80,7 @@ public final class ForwardGrpcService extends ForwardServiceGrpc.ForwardServiceI
                 .thenApply(listed -> ForwardListOffsetsResponse.newBuilder()
                         .setResponse(listed)
                         .build());
-        UnaryAnswers.send(answer, observer, plane.answers());
+        Replies.send(answer, observer, plane.answers(), () -> {});
     }
 
     @Override
@@ -92,7 +93,7 @@ public final class ForwardGrpcService extends ForwardServiceGrpc.ForwardServiceI
                 .thenApply(deleted -> ForwardDeleteRecordsResponse.newBuilder()
                         .setResponse(deleted)
                         .build());
-        UnaryAnswers.send(answer, observer, plane.answers());
+        Replies.send(answer, observer, plane.answers(), () -> {});
     }
 
     private static CompletableFuture<Void> all(Stream<CompletableFuture<Void>> arrivals) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.data;
 
+import io.varve.grpc.call.StreamMailbox;
 import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.BatchResult;
 import io.varve.proto.v1.Error;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * in the stream's mailbox.
  */
 final class PendingBatch implements AppendCompletion {
-    private final StreamLoop<PendingBatch> loop;
+    private final StreamMailbox<PendingBatch> loop;
     private final long number;
     private final UUID topicId;
     private final int partition;
@@ -25,7 +26,7 @@ final class PendingBatch implements AppendCompletion {
     private @Nullable AppendResult result;
     private @Nullable Error error;
 
-    PendingBatch(StreamLoop<PendingBatch> loop, ProduceBatch batch) {
+    PendingBatch(StreamMailbox<PendingBatch> loop, ProduceBatch batch) {
         this.loop = loop;
         this.number = batch.number();
         this.topicId = batch.topicId();

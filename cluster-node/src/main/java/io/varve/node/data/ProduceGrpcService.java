@@ -9,6 +9,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.varve.grpc.call.Replies;
 import io.varve.proto.v1.InitProducerRequest;
 import io.varve.proto.v1.InitProducerResponse;
 import io.varve.proto.v1.ProduceResponse;
@@ -63,7 +64,7 @@ public final class ProduceGrpcService implements BindableService, AutoCloseable 
                 .next()
                 .thenApply(id ->
                         InitProducerResponse.newBuilder().setProducerId(id).build());
-        UnaryAnswers.send(response, observer, plane.answers(), () -> {});
+        Replies.send(response, observer, plane.answers(), () -> {});
     }
 
     /** Streams that clients have open. */

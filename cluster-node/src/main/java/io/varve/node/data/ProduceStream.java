@@ -5,8 +5,11 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.varve.broker.security.Caller;
+import io.varve.broker.security.TopicPermission;
+import io.varve.grpc.call.CallContext;
+import io.varve.grpc.call.StreamMailbox;
 import io.varve.kafka.port.AppendOptions;
-import io.varve.node.access.Rights;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -17,7 +20,9 @@ import io.varve.transport.ProduceBatch;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.Queue;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One producer's stream. Batches go to their partitions as they come; results come back through the mailbox and are sent several in one message.
@@ -43,12 +48,12 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
     private final DataTimes times;
     private final RefusedBatches refusals;
     private final RefusedBatches.Sender sender;
-    private final StreamLoop<PendingBatch> mailbox;
+    private final StreamMailbox<PendingBatch> mailbox;
     private final StallWatch stall;
     private final Queue<PendingBatch> unsent = new ArrayDeque<>();
     private final Runnable onEnd;
-    private final Rights caller = Rights.current();
-    private final Rights.Topics rights;
+    private final Caller caller = CallContext.caller();
+    private final TopicPermission rights;
     private long nextNumber = 1;
     private long inFlightBytes;
     private int inFlight;
@@ -70,10 +75,10 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
         this.times = plane.times();
         this.refusals = plane.refusals();
         this.sender = refusals.caller(RefusedBatches.Path.GRPC_STREAM);
-        this.mailbox = new StreamLoop<>(plane.workers(), this::drain);
+        this.mailbox = new StreamMailbox<>(plane.workers(), this::drain);
         this.stall = new StallWatch(mailbox, limits.stallTimeout(), this::disconnect);
         this.onEnd = () -> onEnd.ended(this);
-        this.rights = caller.toTopics(Operation.OPERATION_WRITE);
+        this.rights = new TopicPermission(Operation.OPERATION_WRITE);
     }
 
     /** Told once when the stream is over. */
@@ -113,7 +118,7 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
         budget.take(size);
         caller.produced(size);
         PendingBatch pending = new PendingBatch(mailbox, batch);
-        Error refusal = rights.refusal(batch.topicId());
+        Error refusal = denial(batch.topicId());
         if (refusal != null) {
             batch.release();
             pending.refuse(refusal);
@@ -128,6 +133,11 @@ final class ProduceStream extends ServerCall.Listener<ProduceBatch> {
             throw e;
         }
         requestMore();
+    }
+
+    private @Nullable Error denial(UUID topicId) {
+        String name = lookup.leader(topicId, 0).get("topic");
+        return name == null ? null : rights.denial(caller, name);
     }
 
     @Override

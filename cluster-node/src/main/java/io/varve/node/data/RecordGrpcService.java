@@ -4,7 +4,9 @@ package io.varve.node.data;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
-import io.varve.node.access.Rights;
+import io.varve.broker.security.Caller;
+import io.varve.grpc.call.CallContext;
+import io.varve.grpc.call.Replies;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.AppendResponse;
@@ -34,7 +36,7 @@ public final class RecordGrpcService extends RecordServiceGrpc.RecordServiceImpl
     @Override
     public void append(AppendRequest request, StreamObserver<AppendResponse> observer) {
         RefusedBatches.Sender sender = plane.refusals().caller(RefusedBatches.Path.GRPC_UNARY);
-        UnaryAnswers.send(
+        Replies.send(
                 appendWithinQuota(request, sender).whenComplete((done, failure) -> {
                     if (failure != null) {
                         ErrorReasons.fromThrowable(failure)
@@ -42,11 +44,12 @@ public final class RecordGrpcService extends RecordServiceGrpc.RecordServiceImpl
                     }
                 }),
                 observer,
-                plane.answers());
+                plane.answers(),
+                () -> {});
     }
 
     private CompletableFuture<AppendResponse> appendWithinQuota(AppendRequest request, RefusedBatches.Sender sender) {
-        Rights caller = Rights.current();
+        Caller caller = CallContext.caller();
         try {
             refuseWhileAhead(caller, caller.produced(0));
         } catch (StatusRuntimeException refusal) {
@@ -83,10 +86,10 @@ public final class RecordGrpcService extends RecordServiceGrpc.RecordServiceImpl
 
     @Override
     public void read(ReadRequest request, StreamObserver<ReadResponse> observer) {
-        Rights caller = Rights.current();
+        Caller caller = CallContext.caller();
         refuseWhileAhead(caller, caller.consumed(0));
         CompletableFuture<ReadResponse> answer = read(request);
-        UnaryAnswers.send(
+        Replies.send(
                 answer.thenApplyAsync(
                         done -> wanted(done, request)
                                 .setThrottleMs(caller.consumed(done.getSerializedSize()))
@@ -120,7 +123,7 @@ public final class RecordGrpcService extends RecordServiceGrpc.RecordServiceImpl
     }
 
     /** A single call has no stream that could be left unread. */
-    private static void refuseWhileAhead(Rights caller, int waitMillis) {
+    private static void refuseWhileAhead(Caller caller, int waitMillis) {
         if (waitMillis > 0) {
             throw ErrorReasons.toStatus(StatusMapper.refused(
                     ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,

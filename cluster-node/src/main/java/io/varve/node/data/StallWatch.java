@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.data;
 
+import io.varve.grpc.call.StreamMailbox;
 import java.time.Duration;
 
 /**
  * Notices a client that does not read although there is something for it. Confined to the stream's event loop.
  */
 final class StallWatch {
-    private final StreamLoop<?> loop;
+    private final StreamMailbox<?> loop;
     private final long timeoutNanos;
     private final Runnable onStalled;
     private boolean stalled; // something waits and the stream is not ready
     private boolean timing;
     private long since;
 
-    StallWatch(StreamLoop<?> loop, Duration timeout, Runnable onStalled) {
+    StallWatch(StreamMailbox<?> loop, Duration timeout, Runnable onStalled) {
         this.loop = loop;
         this.timeoutNanos = timeout.toNanos();
         this.onStalled = onStalled;

@@ -6,7 +6,10 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.buffer.Unpooled;
-import io.varve.node.access.Rights;
+import io.varve.broker.security.Caller;
+import io.varve.broker.security.TopicPermission;
+import io.varve.grpc.call.CallContext;
+import io.varve.grpc.call.StreamMailbox;
 import io.varve.node.data.SubscribedPartition.Outgoing;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
@@ -45,12 +48,12 @@ final class SubscribeStream extends ServerCall.Listener<SubscribeRequest> {
     private final PartitionLookup lookup;
     private final DataLimits limits;
     private final DataTimes times;
-    private final StreamLoop<Outgoing> mailbox;
+    private final StreamMailbox<Outgoing> mailbox;
     private final StallWatch stall;
     private final Map<Integer, SubscribedPartition> subscriptions = new HashMap<>();
     private final Runnable onEnd;
-    private final Rights caller = Rights.current();
-    private final Rights.Topics rights;
+    private final Caller caller = CallContext.caller();
+    private final TopicPermission rights;
     private int owedRequests; // taken from gRPC and not yet asked for again
     private boolean held; // past its quota: nothing is sent meanwhile
     private boolean halfClosed;
@@ -61,10 +64,10 @@ final class SubscribeStream extends ServerCall.Listener<SubscribeRequest> {
         this.lookup = plane.lookup();
         this.limits = plane.limits();
         this.times = plane.times();
-        this.mailbox = new StreamLoop<>(plane.workers(), this::send);
+        this.mailbox = new StreamMailbox<>(plane.workers(), this::send);
         this.stall = new StallWatch(mailbox, limits.stallTimeout(), this::disconnect);
         this.onEnd = () -> onEnd.ended(this);
-        this.rights = caller.toTopics(Operation.OPERATION_READ);
+        this.rights = new TopicPermission(Operation.OPERATION_READ);
     }
 
     /** Told once when the stream is over. */
@@ -135,7 +138,7 @@ final class SubscribeStream extends ServerCall.Listener<SubscribeRequest> {
             return;
         }
         UUID topicId = Uuids.fromBytes(wanted.getTopicId());
-        Error refusal = rights.refusal(topicId);
+        Error refusal = denial(topicId);
         if (refusal != null) {
             endSubscription(id, refusal);
             return;
@@ -200,6 +203,11 @@ final class SubscribeStream extends ServerCall.Listener<SubscribeRequest> {
         requestMore();
     }
 
+    private @Nullable Error denial(UUID topicId) {
+        String name = lookup.leader(topicId, 0).get("topic");
+        return name == null ? null : rights.denial(caller, name);
+    }
+
     @Override
     public void onHalfClose() {
         halfClosed = true;
@@ -243,7 +251,7 @@ final class SubscribeStream extends ServerCall.Listener<SubscribeRequest> {
     private void send(Outgoing next) {
         SubscribedPartition subscription = next.subscription();
         Delivery delivery = next.delivery();
-        Error refusal = rights.refusal(subscription.topicId()); // rules change while it reads
+        Error refusal = denial(subscription.topicId()); // rules change while it reads
         if (refusal != null) {
             remove(subscription.id());
             endSubscription(subscription.id(), refusal);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.data;
 
+import io.varve.grpc.call.StreamMailbox;
 import io.varve.replication.Delivery;
 import io.varve.replication.PartitionReader;
 import io.varve.replication.ReadListener;
@@ -32,12 +33,12 @@ final class SubscribedPartition implements ReadListener {
     private final int id;
     private final UUID topicId;
     private final int partition;
-    private final StreamLoop<Outgoing> mailbox;
+    private final StreamMailbox<Outgoing> mailbox;
     private final DataTimes times;
     private @Nullable PartitionReader reader;
     private boolean removed;
 
-    SubscribedPartition(int id, UUID topicId, int partition, StreamLoop<Outgoing> mailbox, DataTimes times) {
+    SubscribedPartition(int id, UUID topicId, int partition, StreamMailbox<Outgoing> mailbox, DataTimes times) {
         this.times = times;
         this.id = id;
         this.topicId = topicId;

@@ -4,6 +4,7 @@ package io.varve.node.data;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
+import io.varve.grpc.call.Replies;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ReadResponse;
@@ -132,7 +133,7 @@ final class UnaryRead implements ReadListener {
                     "partition " + partition.name() + ": a batch at or after offset " + offset + ": "
                             + e.getMessage())));
         } catch (RuntimeException | Error e) { // whatever it is: somebody waits for an answer
-            response.completeExceptionally(UnaryAnswers.toStatus(e));
+            response.completeExceptionally(Replies.status(e));
         } finally {
             batches.release();
         }

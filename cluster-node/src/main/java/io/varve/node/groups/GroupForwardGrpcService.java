@@ -2,14 +2,11 @@
 package io.varve.node.groups;
 
 import io.grpc.stub.StreamObserver;
+import io.varve.broker.security.Authentication;
+import io.varve.broker.security.Origin;
 import io.varve.group.Caller;
 import io.varve.group.GroupCoordinator;
-import io.varve.kafka.port.Origin;
-import io.varve.metadata.access.Asker;
-import io.varve.node.access.AccessControl;
-import io.varve.node.access.Proof;
-import io.varve.node.access.Rights;
-import io.varve.node.data.UnaryAnswers;
+import io.varve.grpc.call.Replies;
 import io.varve.node.peer.PeerListener;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardGroupCallRequest;
@@ -25,19 +22,19 @@ import java.util.concurrent.Executor;
 public final class GroupForwardGrpcService extends GroupForwardServiceGrpc.GroupForwardServiceImplBase {
     private final LocalGroups here;
     private final Executor answers;
-    private final AccessControl control;
+    private final Authentication authentication;
 
     /** @param answers end the calls: the port between nodes has threads that must not wait */
     public GroupForwardGrpcService(
-            GroupCoordinator coordinator, Coordinators coordinators, AccessControl control, Executor answers) {
-        this.control = control;
+            GroupCoordinator coordinator, Coordinators coordinators, Authentication authentication, Executor answers) {
+        this.authentication = authentication;
         this.here = new LocalGroups(coordinator, coordinators);
         this.answers = answers;
     }
 
     @Override
     public void forwardGroupCall(ForwardGroupCallRequest request, StreamObserver<ForwardGroupCallResponse> observer) {
-        UnaryAnswers.send(answer(request), observer, answers);
+        Replies.send(answer(request), observer, answers, () -> {});
     }
 
     private CompletableFuture<ForwardGroupCallResponse> answer(ForwardGroupCallRequest request) {
@@ -69,10 +66,10 @@ public final class GroupForwardGrpcService extends GroupForwardServiceGrpc.Group
 
     /** Their call was judged where it arrived; which topics a pattern means for them is decided here. */
     private Caller caller(ForwardGroupCallRequest request) {
-        InetAddress address = address(request);
-        Proof proof = Proof.of(request.getPrincipal().isEmpty() ? Asker.ANONYMOUS : request.getPrincipal());
-        return Rights.of(control, proof, new Origin(PeerListener.ENDPOINT, address.getHostAddress()))
-                .asCaller(request.getClientId(), address);
+        return authentication
+                .forwarded(request.getPrincipal(), new Origin(PeerListener.ENDPOINT, address(request)))
+                .during("", request.getClientId(), io.varve.broker.security.Caller.DEFAULT_TIMEOUT)
+                .asGroupClient();
     }
 
     private static InetAddress address(ForwardGroupCallRequest request) {

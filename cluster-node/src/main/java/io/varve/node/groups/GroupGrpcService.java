@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.groups;
 
+import io.grpc.Deadline;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoopGroup;
-import io.varve.group.Caller;
+import io.varve.broker.security.Caller;
 import io.varve.group.GroupCoordinator;
-import io.varve.node.access.Rights;
-import io.varve.node.api.Replies;
-import io.varve.node.api.RequestContext;
+import io.varve.grpc.call.CallContext;
+import io.varve.grpc.call.Replies;
 import io.varve.node.data.LeaderCalls;
 import io.varve.node.data.LeaderOffsets;
 import io.varve.node.data.PartitionLookup;
@@ -39,6 +39,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /** {@code varve.v1.GroupService}. *Thread-safe.* */
 public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBase implements AutoCloseable {
@@ -80,13 +81,14 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
         return watch;
     }
 
-    private static Caller caller() {
-        RequestContext context = RequestContext.current();
-        return Rights.current().asCaller(context.clientId(), context.address());
+    private static io.varve.group.Caller caller() {
+
+        return CallContext.caller().asGroupClient();
     }
 
     private static GroupCalls.Asker asker() {
-        return new GroupCalls.Asker(caller(), RequestContext.current().deadline(), true);
+        return new GroupCalls.Asker(
+                caller(), Deadline.after(CallContext.caller().timeLeft().toNanos(), TimeUnit.NANOSECONDS), true);
     }
 
     @Override
@@ -109,7 +111,7 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
 
     @Override
     public void fetchOffsets(FetchOffsetsRequest request, StreamObserver<FetchOffsetsResponse> observer) {
-        send(calls.fetch(asker(), request).thenApply(new VisibleTopics(Rights.current())::of), observer);
+        send(calls.fetch(asker(), request).thenApply(new VisibleTopics(CallContext.caller())::of), observer);
     }
 
     @Override
@@ -124,7 +126,7 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
 
     @Override
     public void listGroups(ListGroupsRequest request, StreamObserver<ListGroupsResponse> observer) {
-        Rights rights = Rights.current();
+        Caller rights = CallContext.caller();
         send(
                 calls.list(asker(), request).thenApply(all -> {
                     var visible = all.toBuilder().clearGroups();
@@ -148,7 +150,7 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
 
     private CompletableFuture<List<GroupDescription>> describe(DescribeGroupsRequest request) {
         GroupCalls.Asker asker = asker();
-        VisibleTopics visible = new VisibleTopics(Rights.current());
+        VisibleTopics visible = new VisibleTopics(CallContext.caller());
         return calls.describe(asker, request)
                 .thenApply(groups -> groups.stream().map(visible::of).toList())
                 .thenCompose(groups -> request.getIncludeLag()

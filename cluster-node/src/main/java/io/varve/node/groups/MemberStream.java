@@ -5,7 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoopGroup;
 import io.varve.group.Caller;
 import io.varve.group.GroupCoordinator;
-import io.varve.node.data.StreamLoop;
+import io.varve.grpc.call.StreamMailbox;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -32,7 +32,7 @@ final class MemberStream implements StreamObserver<SessionRequest> {
     private final GroupCalls calls;
     private final Caller caller;
     private final StreamObserver<SessionResponse> client;
-    private final StreamLoop<Said> mailbox;
+    private final StreamMailbox<Said> mailbox;
     private final EndOfStream onEnd;
     private GroupCoordinator.@Nullable Session session; // only of those who bring requests
     private String group = "";
@@ -49,7 +49,7 @@ final class MemberStream implements StreamObserver<SessionRequest> {
         this.calls = calls;
         this.caller = caller;
         this.client = client;
-        this.mailbox = new StreamLoop<>(workers, this::send);
+        this.mailbox = new StreamMailbox<>(workers, this::send);
         this.onEnd = onEnd;
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.groups;
 
-import io.varve.node.access.Rights;
+import io.varve.broker.security.Caller;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.FetchOffsetsResponse;
 import io.varve.proto.v1.GroupDescription;
@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /** Leaves topics out of what is told of a group that the caller must not know of. *Thread-safe.* */
-record VisibleTopics(Rights rights) {
+record VisibleTopics(Caller rights) {
 
     FetchOffsetsResponse of(FetchOffsetsResponse all) {
         return all.toBuilder()

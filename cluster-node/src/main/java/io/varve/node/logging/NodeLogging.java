@@ -10,7 +10,7 @@ import ch.qos.logback.classic.spi.ConfiguratorRank;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.spi.ContextAwareBase;
-import io.varve.node.access.AuditLog;
+import io.varve.broker.security.AuditLog;
 import io.varve.node.config.IdentityConfig;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.LongAdder;

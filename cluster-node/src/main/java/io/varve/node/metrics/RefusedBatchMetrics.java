@@ -3,8 +3,10 @@ package io.varve.node.metrics;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.varve.node.api.RequestContext;
+import io.varve.broker.security.Caller;
+import io.varve.grpc.call.CallContext;
 import io.varve.node.data.RefusedBatches;
+import io.varve.node.data.RefusedBatches.Sender;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -45,8 +47,8 @@ public final class RefusedBatchMetrics implements RefusedBatches {
 
     @Override
     public Sender caller(Path path) {
-        RequestContext call = RequestContext.current();
-        return new Sender(path, call.clientId(), call.address().getHostAddress());
+        Caller call = CallContext.caller();
+        return new Sender(path, call.clientId(), call.origin().host());
     }
 
     @Override

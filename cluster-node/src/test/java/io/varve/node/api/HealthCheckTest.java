@@ -4,6 +4,7 @@ package io.varve.node.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.varve.broker.fixture.TestImage;
 import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.QuorumState;
 import io.varve.metadata.image.MetadataImage;

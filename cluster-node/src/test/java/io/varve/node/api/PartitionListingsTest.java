@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.StatusRuntimeException;
+import io.varve.broker.fixture.TestImage;
+import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.node.access.Rights;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.ListPartitionsResponse;
 import io.varve.proto.v1.PartitionFilter;
@@ -113,7 +114,7 @@ class PartitionListingsTest {
     }
 
     private ListPartitionsResponse list(ListPartitionsRequest request) {
-        return PartitionListings.list(image, request, Rights.ALL);
+        return PartitionListings.list(image, request, Caller.cluster());
     }
 
     private List<String> filtered(PartitionFilter... filters) {

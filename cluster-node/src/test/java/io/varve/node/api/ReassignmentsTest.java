@@ -4,6 +4,7 @@ package io.varve.node.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.varve.broker.fixture.TestImage;
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.Controller;
 import io.varve.metadata.command.CommandBody.AlterReassignments;

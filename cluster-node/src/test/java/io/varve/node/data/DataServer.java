@@ -19,7 +19,9 @@ import io.grpc.ServerServiceDefinition;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.varve.node.access.Rights;
+import io.varve.broker.security.Caller;
+import io.varve.grpc.call.CallContext;
+import io.varve.node.data.RefusedBatches.Sender;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -65,6 +67,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
 
 /** The data services on a loopback listener over a real directory, without a metadata plane. Closing it looks for buffers left open. */
@@ -186,7 +189,10 @@ final class DataServer implements AutoCloseable {
                     public <Q, A> ServerCall.Listener<Q> interceptCall(
                             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
                         return Contexts.interceptCall(
-                                Context.current().withValue(Rights.KEY, Rights.ALL), call, headers, next);
+                                Context.current().withValue(CallContext.KEY, new CallContext(Caller.cluster())),
+                                call,
+                                headers,
+                                next);
                     }
                 }))
                 .toList();

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka;
 
+import io.varve.broker.listener.CallObserver;
+import io.varve.broker.listener.ClientListener;
+import io.varve.broker.listener.ListenerPolicy;
 import io.varve.kafka.cluster.AutoTopicCreator;
 import io.varve.kafka.cluster.DescribeCluster;
 import io.varve.kafka.cluster.DescribeLogDirs;
@@ -33,7 +36,6 @@ import io.varve.kafka.topics.ListConfigResources;
 import io.varve.kafka.wire.ApiVersions;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.KafkaConnection;
-import io.varve.kafka.wire.Traffic;
 import io.varve.transport.EventLoops;
 import io.varve.transport.FrameLimits;
 import io.varve.transport.FrameServer;
@@ -43,7 +45,7 @@ import java.time.Duration;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** A way in for programs that speak Kafka's protocol. *Thread-safe.* */
-public final class KafkaListener implements AutoCloseable {
+public final class KafkaListener implements ClientListener {
     private static final int FRAME_BYTES_MIN = 16 << 20;
     private static final int BATCHES_PER_REQUEST = 4;
     private static final long PARTIAL_BYTES_MAX = 64 << 20;
@@ -58,30 +60,26 @@ public final class KafkaListener implements AutoCloseable {
     /**
      * Listens from now on.
      *
-     * @param name the listener's, which decides about the addresses that clients are told
-     * @param mustLogIn whether clients have to say who they are
      * @throws IOException if the address cannot be bound
      */
     public static KafkaListener start(
-            String name,
+            ListenerPolicy policy,
             ListenerSocket socket,
             EventLoops loops,
-            boolean mustLogIn,
             int maxBatchBytes,
             KafkaNode node,
             AutoTopicCreator creator,
-            Traffic traffic)
+            CallObserver traffic)
             throws IOException {
-        Apis apis = apis(node, name, creator);
-        KafkaConnection.Door door =
-                new KafkaConnection.Door(node.entrance(), name, socket.certificate() != null, mustLogIn);
+        Apis apis = apis(node, policy.name(), creator);
         int frameBytesMax = (int)
                 Math.min(Integer.MAX_VALUE, Math.max(FRAME_BYTES_MIN, (long) maxBatchBytes * BATCHES_PER_REQUEST));
         return new KafkaListener(FrameServer.start(
                 loops,
                 socket,
                 new FrameLimits(frameBytesMax, PARTIAL_BYTES_MAX, FRAME_TIMEOUT),
-                connection -> new KafkaConnection(connection, apis, door, node.records(), traffic)));
+                connection ->
+                        new KafkaConnection(connection, apis, policy, node.authentication(), node.records(), traffic)));
     }
 
     /** Every key that works in all of its versions; `docs/kafka.md` tells people. */
@@ -123,11 +121,12 @@ public final class KafkaListener implements AutoCloseable {
                 .serve(ApiKeys.ELECT_LEADERS, 0, 2, new ElectLeaders(node));
     }
 
+    @Override
     public int port() {
         return server.port();
     }
 
-    /** Takes no new connections. */
+    @Override
     public void drain() {
         server.drain();
     }

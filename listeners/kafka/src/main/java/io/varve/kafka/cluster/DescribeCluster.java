@@ -2,10 +2,10 @@
 package io.varve.kafka.cluster;
 
 import io.varve.kafka.port.KafkaNode;
+import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.Ids;
-import io.varve.kafka.wire.Rights;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
@@ -55,7 +55,7 @@ public final class DescribeCluster implements Handler<DescribeClusterRequestData
             }
         }
         if (request.includeClusterAuthorizedOperations()) {
-            answer.setClusterAuthorizedOperations(Rights.ofCluster(call));
+            answer.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(call));
         }
         call.answer(answer);
     }

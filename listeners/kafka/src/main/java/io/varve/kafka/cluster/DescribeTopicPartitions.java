@@ -2,11 +2,11 @@
 package io.varve.kafka.cluster;
 
 import io.varve.kafka.port.KafkaNode;
+import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.Ids;
-import io.varve.kafka.wire.Rights;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
@@ -58,7 +58,7 @@ public final class DescribeTopicPartitions implements Handler<DescribeTopicParti
                 answer.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(first));
                 break;
             }
-            if (!call.permissions().may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name)) {
+            if (!call.caller().may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name)) {
                 answer.topics()
                         .add(new DescribeTopicPartitionsResponseTopic()
                                 .setName(name)
@@ -79,7 +79,8 @@ public final class DescribeTopicPartitions implements Handler<DescribeTopicParti
                 break;
             }
         }
-        answer.topics().forEach(topic -> topic.setTopicAuthorizedOperations(Rights.ofTopic(call, topic.name())));
+        answer.topics()
+                .forEach(topic -> topic.setTopicAuthorizedOperations(AuthorizedOperations.ofTopic(call, topic.name())));
         call.answer(answer);
     }
 
@@ -90,8 +91,7 @@ public final class DescribeTopicPartitions implements Handler<DescribeTopicParti
         if (request.topics().isEmpty()) {
             image.topics().all().stream()
                     .map(TopicImage::name)
-                    .filter(name ->
-                            call.permissions().sees(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name))
+                    .filter(name -> call.caller().sees(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name))
                     .forEach(names::add);
         }
         request.topics().stream().map(TopicRequest::name).forEach(names::add);

@@ -53,7 +53,7 @@ public final class ElectLeaders implements Handler<ElectLeadersRequestData> {
             }
         }
         call.answer(node.administration()
-                .by(call.permissions())
+                .by(call.caller())
                 .electLeaders(wanted.build())
                 .thenApply(done ->
                         new ElectLeadersResponseData().setReplicaElectionResults(byTopic(done.getResultsList()))));

@@ -4,9 +4,9 @@ package io.varve.kafka.cluster;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
 import io.varve.kafka.port.KafkaNode;
+import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
-import io.varve.kafka.wire.Rights;
 import io.varve.metadata.image.Endpoint;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
@@ -48,7 +48,7 @@ public final class FindCoordinator implements Handler<FindCoordinatorRequestData
             return;
         }
         Set<String> allowed = keys.stream()
-                .filter(key -> Rights.mayGroup(call, Operation.OPERATION_DESCRIBE, key))
+                .filter(key -> AuthorizedOperations.mayGroup(call, Operation.OPERATION_DESCRIBE, key))
                 .collect(Collectors.toSet());
         // A client without any permission does not cause the offsets topic to be created.
         CompletableFuture<Void> ready = allowed.isEmpty()

@@ -3,10 +3,10 @@ package io.varve.kafka.cluster;
 
 import io.varve.group.GroupCoordinator;
 import io.varve.kafka.port.KafkaNode;
+import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.Ids;
-import io.varve.kafka.wire.Rights;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
@@ -83,7 +83,7 @@ public final class Metadata implements Handler<MetadataRequestData> {
             if (!isOffsetsTopic
                     && TopicNames.problemAt(image.featureLevel(), name).isPresent()) {
                 outcomes.put(name, CompletableFuture.completedFuture(Errors.INVALID_TOPIC_EXCEPTION));
-            } else if (!call.permissions().may(Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, name)) {
+            } else if (!call.caller().may(Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, name)) {
                 outcomes.put(name, CompletableFuture.completedFuture(Errors.TOPIC_AUTHORIZATION_FAILED));
             } else if (isOffsetsTopic) {
                 outcomes.put(name, node.groupsReady().get().handle((none, failure) -> Errors.LEADER_NOT_AVAILABLE));
@@ -96,7 +96,7 @@ public final class Metadata implements Handler<MetadataRequestData> {
                     allowed,
                     image.brokers().size(),
                     !image.topics().all().isEmpty(),
-                    node.administration().by(call.permissions())::createTopics));
+                    node.administration().by(call.caller())::createTopics));
         }
         return outcomes;
     }
@@ -127,16 +127,17 @@ public final class Metadata implements Handler<MetadataRequestData> {
         if (request.includeTopicAuthorizedOperations()) {
             answer.topics().stream()
                     .filter(topic -> topic.errorCode() == Errors.NONE.code())
-                    .forEach(topic -> topic.setTopicAuthorizedOperations(Rights.ofTopic(call, topic.name())));
+                    .forEach(topic ->
+                            topic.setTopicAuthorizedOperations(AuthorizedOperations.ofTopic(call, topic.name())));
         }
         if (request.includeClusterAuthorizedOperations()) {
-            answer.setClusterAuthorizedOperations(Rights.ofCluster(call));
+            answer.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(call));
         }
         return answer;
     }
 
     private static boolean sees(Call call, String topic) {
-        return call.permissions().sees(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, topic);
+        return call.caller().sees(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, topic);
     }
 
     private static @Nullable String rack(MetadataImage image, int node) {
@@ -157,7 +158,7 @@ public final class Metadata implements Handler<MetadataRequestData> {
         boolean byId = !asked.topicId().equals(Uuid.ZERO_UUID); // Java's clients send an empty name with it
         Optional<TopicImage> found = byId ? image.topic(Ids.ours(asked.topicId())) : image.topic(name);
         String told = found.map(TopicImage::name).orElse(name);
-        if (!told.isEmpty() && !call.permissions().may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, told)) {
+        if (!told.isEmpty() && !call.caller().may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, told)) {
             return new MetadataResponseTopic()
                     .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())
                     .setName(byId && version >= 12 ? null : name)

@@ -66,7 +66,7 @@ public final class Reassignments {
             return;
         }
         call.answer(node.administration()
-                .by(call.permissions())
+                .by(call.caller())
                 .alterReassignments(wanted.build())
                 .thenApply(done -> {
                     done.getResultsList()

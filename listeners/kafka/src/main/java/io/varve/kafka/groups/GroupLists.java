@@ -6,9 +6,9 @@ import io.varve.group.GroupSettings;
 import io.varve.group.machine.KafkaPositions;
 import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.wire.Apis;
+import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
-import io.varve.kafka.wire.Rights;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
@@ -57,8 +57,8 @@ public final class GroupLists {
         call.answer(all(parts).thenApply(lists -> {
             ListGroupsResponseData answer = new ListGroupsResponseData();
             lists.forEach(some -> some.stream()
-                    .filter(group -> call.permissions()
-                            .sees(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_GROUP, group.groupId()))
+                    .filter(group ->
+                            call.caller().sees(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_GROUP, group.groupId()))
                     .forEach(answer.groups()::add));
             return answer;
         }));
@@ -93,7 +93,8 @@ public final class GroupLists {
                         (group, error) -> DescribeGroupsResponse.groupError(group, error))
                 .thenApply(found -> {
                     if (request.includeAuthorizedOperations()) {
-                        found.forEach(group -> group.setAuthorizedOperations(Rights.ofGroup(call, group.groupId())));
+                        found.forEach(group ->
+                                group.setAuthorizedOperations(AuthorizedOperations.ofGroup(call, group.groupId())));
                     }
                     return new DescribeGroupsResponseData().setGroups(found);
                 }));
@@ -115,7 +116,8 @@ public final class GroupLists {
                                 .setErrorCode(error.code()))
                 .thenApply(found -> {
                     if (request.includeAuthorizedOperations()) {
-                        found.forEach(group -> group.setAuthorizedOperations(Rights.ofGroup(call, group.groupId())));
+                        found.forEach(group ->
+                                group.setAuthorizedOperations(AuthorizedOperations.ofGroup(call, group.groupId())));
                     }
                     return new ConsumerGroupDescribeResponseData().setGroups(found);
                 }));
@@ -130,7 +132,7 @@ public final class GroupLists {
                         Stream.of(member.assignment(), member.targetAssignment())
                                 .flatMap(some -> some.topicPartitions().stream())
                                 .map(topic -> topic.topicName())))
-                .allMatch(call.permissions()::seesTopic);
+                .allMatch(call.caller()::seesTopic);
         if (!seesAll) {
             throw Errors.TOPIC_AUTHORIZATION_FAILED.exception();
         }
@@ -165,7 +167,7 @@ public final class GroupLists {
             Refusal<A> refusal) {
         return all(ids.stream()
                 .distinct()
-                .map(group -> Rights.mayGroup(call, operation, group)
+                .map(group -> AuthorizedOperations.mayGroup(call, operation, group)
                         ? ask.apply(group).exceptionally(failure -> refusal.of(group, Codes.error(failure)))
                         : CompletableFuture.completedFuture(refusal.of(group, Errors.GROUP_AUTHORIZATION_FAILED)))
                 .toList());

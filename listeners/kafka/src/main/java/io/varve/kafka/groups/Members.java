@@ -5,7 +5,6 @@ import io.varve.group.Caller;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.machine.KafkaCaller;
 import io.varve.group.machine.KafkaMembers;
-import io.varve.kafka.port.Entrance;
 import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.Call;
@@ -51,8 +50,7 @@ public final class Members {
     }
 
     static KafkaCaller caller(Call call) {
-        Entrance.Permissions may = call.permissions();
-        Caller caller = new Caller(call.clientId(), call.host(), may.who().principal(), may::getsByPattern);
+        Caller caller = call.caller().asGroupClient();
         return new KafkaCaller(caller, call.key(), call.version());
     }
 

@@ -6,9 +6,9 @@ import io.varve.group.GroupSettings;
 import io.varve.group.machine.KafkaPositions;
 import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.wire.Apis;
+import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
-import io.varve.kafka.wire.Rights;
 import io.varve.proto.v1.Operation;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,10 +71,10 @@ public final class Positions {
     /** An unknown topic id needs no permission: the coordinator answers that it is unknown. */
     private boolean may(Call call, Operation operation, String name, Uuid id) {
         if (call.version() < WITH_IDS) {
-            return Rights.mayTopic(call, operation, name);
+            return AuthorizedOperations.mayTopic(call, operation, name);
         }
         String known = node.topicName(id);
-        return known.isEmpty() || Rights.mayTopic(call, operation, known);
+        return known.isEmpty() || AuthorizedOperations.mayTopic(call, operation, known);
     }
 
     private static <T> List<T> both(List<T> answered, List<T> denied) {
@@ -96,7 +96,7 @@ public final class Positions {
     }
 
     private CompletableFuture<OffsetFetchResponseGroup> authorizedPositions(Call call, OffsetFetchRequestGroup group) {
-        if (!Rights.mayGroup(call, Operation.OPERATION_DESCRIBE, group.groupId())) {
+        if (!AuthorizedOperations.mayGroup(call, Operation.OPERATION_DESCRIBE, group.groupId())) {
             return CompletableFuture.completedFuture(
                     OffsetFetchResponse.groupError(group, Errors.GROUP_AUTHORIZATION_FAILED, call.version()));
         }
@@ -119,7 +119,7 @@ public final class Positions {
     /** Who asks for all positions learns nothing of topics that are hidden from them. */
     private OffsetFetchResponseGroup visible(Call call, OffsetFetchResponseGroup all) {
         return all.setTopics(all.topics().stream()
-                .filter(topic -> call.permissions()
+                .filter(topic -> call.caller()
                         .seesTopic(topic.name().isEmpty() ? node.topicName(topic.topicId()) : topic.name()))
                 .toList());
     }
@@ -150,7 +150,7 @@ public final class Positions {
         OffsetDeleteRequestData wanted = new OffsetDeleteRequestData().setGroupId(request.groupId());
         OffsetDeleteResponse.Builder answer = new OffsetDeleteResponse.Builder();
         for (OffsetDeleteRequestTopic topic : request.topics()) {
-            if (Rights.mayTopic(call, Operation.OPERATION_READ, topic.name())) {
+            if (AuthorizedOperations.mayTopic(call, Operation.OPERATION_READ, topic.name())) {
                 wanted.topics().add(topic.duplicate());
             } else {
                 answer.addPartitions(

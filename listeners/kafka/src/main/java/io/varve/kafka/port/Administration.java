@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.port;
 
-import io.varve.kafka.wire.Refusal;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.command.CommandBody;
 import io.varve.proto.v1.AlterReassignmentsRequest;
 import io.varve.proto.v1.AlterReassignmentsResponse;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
@@ -23,13 +25,13 @@ import io.varve.proto.v1.NodeDisk;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The services that administer the cluster, the same for every protocol. *Thread-safe*, never blocking. A future fails with a {@link Refusal}
+ * The services that administer the cluster, the same for every protocol. *Thread-safe*, never blocking. A future fails with a {@link BrokerException}
  * when nothing at all could be done.
  */
 public interface Administration {
 
     /** The same in the name of somebody who was found to have the right: the metadata log says who it was. */
-    Administration by(Entrance.Permissions who);
+    Administration by(Caller who);
 
     CompletableFuture<CreateTopicsResponse> createTopics(CreateTopicsRequest request);
 
@@ -48,6 +50,8 @@ public interface Administration {
     CompletableFuture<ElectLeadersResponse> electLeaders(ElectLeadersRequest request);
 
     CompletableFuture<DescribeQuorumResponse> quorum();
+
+    CompletableFuture<Void> changeSecurity(CommandBody.OfSecurity what);
 
     /** This node's own. */
     NodeDisk disk();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.port;
 
+import io.varve.broker.security.Authentication;
 import io.varve.group.GroupCoordinator;
 import io.varve.kafka.wire.Ids;
 import io.varve.metadata.image.MetadataImage;
@@ -24,7 +25,7 @@ public record KafkaNode(
         Administration administration,
         GroupCoordinator groups,
         Supplier<CompletableFuture<Void>> groupsReady,
-        Entrance entrance) {
+        Authentication authentication) {
 
     /** Empty if there is no such topic. */
     public String topicName(Uuid topic) {

@@ -32,7 +32,7 @@ public final class DescribeProducers implements Handler<DescribeProducersRequest
         DescribeProducersResponseData answer = new DescribeProducersResponseData();
         List<CompletableFuture<?>> parts = new ArrayList<>();
         request.topics().forEach(asked -> {
-            Named topic = topics.find(call.permissions(), Operation.OPERATION_READ, asked.name(), Uuid.ZERO_UUID);
+            Named topic = topics.find(call.caller(), Operation.OPERATION_READ, asked.name(), Uuid.ZERO_UUID);
             TopicResponse results = new TopicResponse().setName(asked.name());
             answer.topics().add(results);
             asked.partitionIndexes().forEach(partition -> {

@@ -34,7 +34,7 @@ public final class EpochEnds implements Handler<OffsetForLeaderEpochRequestData>
         OffsetForLeaderEpochResponseData answer = new OffsetForLeaderEpochResponseData();
         List<CompletableFuture<?>> parts = new ArrayList<>();
         request.topics().forEach(asked -> {
-            Named topic = topics.find(call.permissions(), Operation.OPERATION_DESCRIBE, asked.topic(), Uuid.ZERO_UUID);
+            Named topic = topics.find(call.caller(), Operation.OPERATION_DESCRIBE, asked.topic(), Uuid.ZERO_UUID);
             OffsetForLeaderTopicResult results = new OffsetForLeaderTopicResult().setTopic(asked.topic());
             answer.topics().add(results);
             asked.partitions().forEach(partition -> {

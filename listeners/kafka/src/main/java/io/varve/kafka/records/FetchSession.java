@@ -94,7 +94,7 @@ final class FetchSession implements KafkaConnection.State {
         int window = Math.max(WINDOW_MIN, WINDOW_BYTES / Math.max(1, count));
         asked = new ArrayList<>(wanted.topics().size());
         for (FetchTopic topic : wanted.topics()) {
-            Named named = topics.find(call.permissions(), Operation.OPERATION_READ, topic.topic(), topic.topicId());
+            Named named = topics.find(call.caller(), Operation.OPERATION_READ, topic.topic(), topic.topicId());
             asked.add(topic.partitions().stream()
                     .map(partition -> ask(named, partition, window, now))
                     .toList());
@@ -239,7 +239,7 @@ final class FetchSession implements KafkaConnection.State {
             }
         }
         asked = List.of();
-        return answer.setThrottleTimeMs(call.permissions().consumed((long) request.maxBytes() - left));
+        return answer.setThrottleTimeMs(call.caller().consumed((long) request.maxBytes() - left));
     }
 
     private PartitionData numbers(Asked one, short version) {

@@ -36,7 +36,7 @@ public final class ListOffsets implements Handler<ListOffsetsRequestData> {
         ListOffsetsResponseData answer = new ListOffsetsResponseData();
         List<CompletableFuture<?>> parts = new ArrayList<>();
         request.topics().forEach(asked -> {
-            Named topic = topics.find(call.permissions(), Operation.OPERATION_DESCRIBE, asked.name(), Uuid.ZERO_UUID);
+            Named topic = topics.find(call.caller(), Operation.OPERATION_DESCRIBE, asked.name(), Uuid.ZERO_UUID);
             ListOffsetsTopicResponse results = new ListOffsetsTopicResponse().setName(asked.name());
             answer.topics().add(results);
             asked.partitions().forEach(partition -> {

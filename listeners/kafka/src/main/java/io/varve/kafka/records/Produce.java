@@ -134,7 +134,7 @@ public final class Produce implements Handler<ProduceRequestData> {
         }
 
         void take(TopicProduceData topic) {
-            Named named = topics.find(call.permissions(), Operation.OPERATION_WRITE, topic.name(), topic.topicId());
+            Named named = topics.find(call.caller(), Operation.OPERATION_WRITE, topic.name(), topic.topicId());
             TopicProduceResponse results =
                     new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
             message.responses().add(results);
@@ -198,7 +198,7 @@ public final class Produce implements Handler<ProduceRequestData> {
             int size = batch.readableBytes();
             ByteBuf copy = call.connection().network().allocator().directBuffer(size, size);
             copy.writeBytes(batch);
-            quotaMillis = call.permissions().produced(size);
+            quotaMillis = call.caller().produced(size);
             // P39: duplicates are recognized only among committed batches, so an idempotent batch waits for the ISR.
             Acks needed = sequenced == null ? acks : Acks.ACKS_ALL;
             records.append(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.records;
 
-import io.varve.kafka.port.Entrance.Permissions;
+import io.varve.broker.security.Caller;
 import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.wire.Ids;
 import io.varve.metadata.image.MetadataImage;
@@ -52,7 +52,7 @@ final class Topics {
      * @param operation what is to be done to it
      * @param name empty, or null, if the request has ids
      */
-    Named find(Permissions permissions, Operation operation, @Nullable String name, Uuid id) {
+    Named find(Caller permissions, Operation operation, @Nullable String name, Uuid id) {
         MetadataImage now = node.image().get();
         String asked = name == null ? "" : name;
         boolean byId = asked.isEmpty();

@@ -105,8 +105,9 @@ public final class Acls {
             call.answer(answer);
             return;
         }
-        call.answer(node.entrance()
-                .change(call.permissions(), new ChangeRules(added, List.of()))
+        call.answer(node.administration()
+                .by(call.caller())
+                .changeSecurity(new ChangeRules(added, List.of()))
                 .handle((done, failure) -> {
                     if (failure != null) {
                         pending.forEach(result -> refuse(result, failure));
@@ -147,8 +148,9 @@ public final class Acls {
         }
         List<AccessRule> removed =
                 found.stream().flatMap(List::stream).distinct().toList();
-        call.answer(node.entrance()
-                .change(call.permissions(), new ChangeRules(List.of(), removed))
+        call.answer(node.administration()
+                .by(call.caller())
+                .changeSecurity(new ChangeRules(List.of(), removed))
                 .handle((done, failure) -> {
                     Errors error = failure == null ? Errors.NONE : Codes.error(failure);
                     return new DeleteAclsResponseData()

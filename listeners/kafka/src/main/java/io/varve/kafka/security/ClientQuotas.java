@@ -77,7 +77,7 @@ public final class ClientQuotas {
                         .thenApply(ClientQuotas::command)
                         .thenCompose(command -> request.validateOnly()
                                 ? CompletableFuture.<Void>completedFuture(null)
-                                : node.entrance().change(call.permissions(), command))
+                                : node.administration().by(call.caller()).changeSecurity(command))
                         .handle((done, failure) -> result(entry, failure)))
                 .toList();
         call.answer(CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))

@@ -93,7 +93,8 @@ public final class ScramUsers {
                 .map(name -> CompletableFuture.completedFuture(name) // An invalid credential fails only its own user.
                         .thenApply(user -> command(
                                 user, added.getOrDefault(user, List.of()), removed.getOrDefault(user, List.of())))
-                        .thenCompose(command -> node.entrance().change(call.permissions(), command))
+                        .thenCompose(command ->
+                                node.administration().by(call.caller()).changeSecurity(command))
                         .handle((done, failure) -> result(name, failure)))
                 .toList();
         call.answer(CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))

@@ -3,9 +3,9 @@ package io.varve.kafka.topics;
 
 import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.wire.Apis;
+import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
-import io.varve.kafka.wire.Rights;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.TopicImage;
@@ -118,7 +118,8 @@ public final class AlterConfigs {
         Set<String> twice = Named.twice(wanted.stream().map(Wanted::key));
         for (Wanted one : wanted) {
             try {
-                Errors denied = Rights.toConfigs(call, Operation.OPERATION_ALTER_CONFIGS, one.type(), one.name());
+                Errors denied =
+                        AuthorizedOperations.toConfigs(call, Operation.OPERATION_ALTER_CONFIGS, one.type(), one.name());
                 if (denied != Errors.NONE) {
                     throw denied.exception();
                 }
@@ -143,7 +144,7 @@ public final class AlterConfigs {
             return CompletableFuture.completedFuture(results);
         }
         return node.administration()
-                .by(call.permissions())
+                .by(call.caller())
                 .alterConfigs(changes.build())
                 .thenApply(done -> {
                     done.getResultsList()

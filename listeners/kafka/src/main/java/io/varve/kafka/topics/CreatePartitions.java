@@ -2,10 +2,10 @@
 package io.varve.kafka.topics;
 
 import io.varve.kafka.port.KafkaNode;
+import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
-import io.varve.kafka.wire.Rights;
 import io.varve.proto.v1.CreatePartitionsRequest;
 import io.varve.proto.v1.CreatePartitionsResult;
 import io.varve.proto.v1.MorePartitions;
@@ -33,7 +33,7 @@ public final class CreatePartitions implements Handler<CreatePartitionsRequestDa
         CreatePartitionsRequest.Builder wanted =
                 CreatePartitionsRequest.newBuilder().setValidateOnly(request.validateOnly());
         for (CreatePartitionsTopic topic : request.topics()) {
-            if (Rights.mayTopic(call, Operation.OPERATION_ALTER, topic.name())) {
+            if (AuthorizedOperations.mayTopic(call, Operation.OPERATION_ALTER, topic.name())) {
                 wanted.addTopics(wanted(topic));
             } else {
                 answer.results()
@@ -47,7 +47,7 @@ public final class CreatePartitions implements Handler<CreatePartitionsRequestDa
             return;
         }
         call.answer(node.administration()
-                .by(call.permissions())
+                .by(call.caller())
                 .createPartitions(wanted.build())
                 .thenApply(done -> {
                     done.getResultsList().forEach(result -> answer.results().add(result(result)));

@@ -2,11 +2,11 @@
 package io.varve.kafka.topics;
 
 import io.varve.kafka.port.KafkaNode;
+import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.Ids;
-import io.varve.kafka.wire.Rights;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.CreateTopicResult;
 import io.varve.proto.v1.CreateTopicsRequest;
@@ -50,7 +50,7 @@ public final class CreateTopics implements Handler<CreateTopicsRequestData> {
             if (twice.contains(topic.name())) {
                 continue;
             }
-            if (!Rights.mayTopic(call, Operation.OPERATION_CREATE, topic.name())) {
+            if (!AuthorizedOperations.mayTopic(call, Operation.OPERATION_CREATE, topic.name())) {
                 answer.topics().add(refused(topic.name(), Errors.TOPIC_AUTHORIZATION_FAILED, null));
                 continue;
             }
@@ -65,7 +65,7 @@ public final class CreateTopics implements Handler<CreateTopicsRequestData> {
             return;
         }
         call.answer(node.administration()
-                .by(call.permissions())
+                .by(call.caller())
                 .createTopics(wanted.build())
                 .thenApply(done -> {
                     done.getResultsList().forEach(result -> answer.topics().add(result(result)));

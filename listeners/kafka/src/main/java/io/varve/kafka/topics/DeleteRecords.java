@@ -2,10 +2,10 @@
 package io.varve.kafka.topics;
 
 import io.varve.kafka.port.KafkaNode;
+import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
-import io.varve.kafka.wire.Rights;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigs;
 import io.varve.proto.v1.DeleteRecordsRequest;
@@ -34,7 +34,7 @@ public final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
         DeleteRecordsResponseData answer = new DeleteRecordsResponseData();
         DeleteRecordsRequest.Builder wanted = DeleteRecordsRequest.newBuilder();
         for (DeleteRecordsTopic topic : request.topics()) {
-            boolean isAllowed = Rights.mayTopic(call, Operation.OPERATION_DELETE, topic.name());
+            boolean isAllowed = AuthorizedOperations.mayTopic(call, Operation.OPERATION_DELETE, topic.name());
             for (DeleteRecordsPartition partition : topic.partitions()) {
                 Errors problem = isAllowed ? problem(topic.name(), partition) : Errors.TOPIC_AUTHORIZATION_FAILED;
                 if (problem == Errors.NONE) {
@@ -52,7 +52,7 @@ public final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
             return;
         }
         call.answer(node.administration()
-                .by(call.permissions())
+                .by(call.caller())
                 .deleteRecords(wanted.build())
                 .thenApply(done -> {
                     done.getResultsList()

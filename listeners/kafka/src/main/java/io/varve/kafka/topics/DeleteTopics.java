@@ -2,11 +2,11 @@
 package io.varve.kafka.topics;
 
 import io.varve.kafka.port.KafkaNode;
+import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.Ids;
-import io.varve.kafka.wire.Rights;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.DeleteTopicResult;
@@ -51,7 +51,7 @@ public final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
                 answer.responses()
                         .add(refused(
                                 topic, Errors.UNKNOWN_TOPIC_ID, "there is no topic with the id " + topic.topicId()));
-            } else if (Rights.mayTopic(call, Operation.OPERATION_DELETE, name.get())) {
+            } else if (AuthorizedOperations.mayTopic(call, Operation.OPERATION_DELETE, name.get())) {
                 names.add(name.get());
             } else { // Answered as it was asked for, so that an id does not reveal its name.
                 answer.responses().add(refused(topic, Errors.TOPIC_AUTHORIZATION_FAILED, null));
@@ -70,7 +70,7 @@ public final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
             return;
         }
         call.answer(node.administration()
-                .by(call.permissions())
+                .by(call.caller())
                 .deleteTopics(wanted.build())
                 .thenApply(done -> {
                     done.getResultsList().forEach(result -> answer.responses().add(result(image, result)));

@@ -2,10 +2,10 @@
 package io.varve.kafka.topics;
 
 import io.varve.kafka.port.KafkaNode;
+import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
-import io.varve.kafka.wire.Rights;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.TopicImage;
@@ -60,7 +60,7 @@ public final class DescribeConfigs implements Handler<DescribeConfigsRequestData
     }
 
     private CompletableFuture<DescribeConfigsResult> describe(Call call, DescribeConfigsResource asked) {
-        Errors denied = Rights.toConfigs(
+        Errors denied = AuthorizedOperations.toConfigs(
                 call, Operation.OPERATION_DESCRIBE_CONFIGS, asked.resourceType(), asked.resourceName());
         if (denied != Errors.NONE) {
             return CompletableFuture.completedFuture(refused(denied, denied.message()));

@@ -2,9 +2,10 @@
 package io.varve.kafka.wire;
 
 import io.netty.buffer.ByteBuf;
-import io.varve.kafka.port.Entrance;
+import io.varve.broker.security.Caller;
 import io.varve.transport.FrameConnection;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -16,13 +17,16 @@ import org.jspecify.annotations.Nullable;
 
 /** One request on its way to its answer, which may come from any thread, once. */
 public final class Call {
+    /** Kafka's clients wait for 30 s, and should receive the reason for a failure before that. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(25);
+
     private final KafkaConnection connection;
     private final AbstractRequest request;
     private final FrameReadable frame;
     private final int correlationId;
     private final String clientId;
     private final int sizeBytes;
-    private final Entrance.Permissions permissions;
+    private final Caller permissions;
     private boolean isRawToken;
     private boolean done; // confined to the event loop, as all below
     private @Nullable ApiMessage answer;
@@ -40,7 +44,7 @@ public final class Call {
         this.correlationId = correlationId;
         this.clientId = clientId;
         this.sizeBytes = sizeBytes;
-        this.permissions = connection.login().permissions().during(request.apiKey().name);
+        this.permissions = connection.login().permissions().during(request.apiKey().name, clientId, TIMEOUT);
     }
 
     /** A SASL token that came without a request header, and is answered without a response header. */
@@ -64,7 +68,7 @@ public final class Call {
     }
 
     /** What the client may do. Any thread. */
-    public Entrance.Permissions permissions() {
+    public Caller caller() {
         return permissions;
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.wire;
 
+import io.varve.broker.error.BrokerException;
 import io.varve.group.core.GroupException;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
@@ -35,7 +36,7 @@ public final class Codes {
     static Throwable known(Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-        if (cause instanceof Refusal refused) {
+        if (cause instanceof BrokerException refused) {
             return of(refused.error()).exception(sentence(refused.error()));
         }
         return cause instanceof GroupException refused

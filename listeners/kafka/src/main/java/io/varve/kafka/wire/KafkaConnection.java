@@ -2,11 +2,14 @@
 package io.varve.kafka.wire;
 
 import io.netty.buffer.ByteBuf;
-import io.varve.kafka.port.Entrance;
+import io.varve.broker.listener.CallObserver;
+import io.varve.broker.listener.ListenerPolicy;
+import io.varve.broker.security.Authentication;
 import io.varve.transport.FrameConnection;
 import io.varve.transport.FrameHandler;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.Objects;
 import java.util.Queue;
@@ -35,6 +38,8 @@ public final class KafkaConnection implements FrameHandler {
     private static final int WAITING_MAX = 64;
 
     private static final long WAITING_BYTES_MAX = 16 << 20;
+    private static final String[] METHODS =
+            Arrays.stream(ApiKeys.values()).map(key -> "kafka/" + key.name).toArray(String[]::new);
     private static final int STRANGERS_BYTES_MAX = 16 << 10;
     private static final long IDLE_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
@@ -55,7 +60,7 @@ public final class KafkaConnection implements FrameHandler {
     private final FrameConnection connection;
     private final Apis apis;
     private final Room room;
-    private final Traffic traffic;
+    private final CallObserver traffic;
     private final Login login;
     private final Queue<ByteBuf> frames = new ArrayDeque<>(); // not begun
     private final Deque<Call> calls = new ArrayDeque<>(); // begun
@@ -67,20 +72,18 @@ public final class KafkaConnection implements FrameHandler {
     private boolean beginning; // a request is being begun: its answer may come at once
     private boolean closed;
 
-    /**
-     * Who is let in.
-     *
-     * @param isPrivate whether nobody on the way can read along
-     * @param mustLogIn whether clients have to say who they are
-     */
-    public record Door(Entrance entrance, String listener, boolean isPrivate, boolean mustLogIn) {}
-
-    public KafkaConnection(FrameConnection connection, Apis apis, Door door, Room room, Traffic traffic) {
+    public KafkaConnection(
+            FrameConnection connection,
+            Apis apis,
+            ListenerPolicy policy,
+            Authentication authentication,
+            Room room,
+            CallObserver traffic) {
         this.connection = connection;
         this.apis = apis;
         this.room = room;
         this.traffic = traffic;
-        this.login = new Login(door, connection);
+        this.login = new Login(policy, authentication, connection);
         connection.schedule(this::closeIfIdle, IDLE_MILLIS);
     }
 
@@ -264,9 +267,10 @@ public final class KafkaConnection implements FrameHandler {
 
     private void dispatch(Apis.Api api, Call call, AbstractRequest request, int batchBytes) {
         calls.add(call);
-        traffic.begun(api.key().name, batchBytes);
+        traffic.started(method(api.key()));
+        traffic.received(method(api.key()), batchBytes);
         try {
-            Errors refusal = Needs.refusal(api.key(), request.data(), call.permissions());
+            Errors refusal = Needs.refusal(api.key(), request.data(), call.caller());
             if (refusal == Errors.NONE) {
                 api.handler().handle(call, request.data());
             } else {
@@ -304,12 +308,17 @@ public final class KafkaConnection implements FrameHandler {
             calls.remove();
             waitingBytes -= first.sizeBytes();
             lastNanos = System.nanoTime();
-            traffic.ended(first.key().name, write(first), true);
+            traffic.sent(method(first.key()), write(first));
+            traffic.ended(method(first.key()), "OK");
             written = true;
         }
         if (written) {
             connection.flush();
         }
+    }
+
+    private static String method(ApiKeys key) {
+        return METHODS[key.ordinal()];
     }
 
     private int write(Call call) {
@@ -369,7 +378,7 @@ public final class KafkaConnection implements FrameHandler {
         login.close();
         frames.forEach(ByteBuf::release);
         frames.clear();
-        calls.forEach(call -> traffic.ended(call.key().name, 0, false));
+        calls.forEach(call -> traffic.ended(method(call.key()), "CANCELLED"));
         calls.clear(); // their answers have nowhere to go
         if (state != null) {
             state.close();

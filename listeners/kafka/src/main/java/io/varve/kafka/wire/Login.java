@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.wire;
 
-import io.varve.kafka.port.Entrance;
-import io.varve.kafka.port.Entrance.Permissions;
-import io.varve.kafka.port.Origin;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.listener.ListenerPolicy;
+import io.varve.broker.security.Authentication;
+import io.varve.broker.security.Caller;
+import io.varve.broker.security.Origin;
+import io.varve.broker.security.ScramExchange;
 import io.varve.metadata.access.ScramMechanism;
-import io.varve.metadata.access.UserImage;
+import io.varve.proto.v1.Error;
 import io.varve.transport.FrameConnection;
-import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
@@ -28,34 +29,32 @@ final class Login {
     private static final List<String> MECHANISMS = Stream.concat(
                     Stream.of(PLAIN), Arrays.stream(ScramMechanism.values()).map(ScramMechanism::word))
             .toList();
-    private static final String OTHER_IDENTITY =
-            "the authorization id differs from the user name: leave it empty, or make both the same";
     private static final String IN_THE_CLEAR =
             "a password came in the clear, and was not looked at: use SCRAM, or a listener with TLS";
 
-    private final Entrance entrance;
+    private final Authentication authentication;
     private final FrameConnection connection;
     private final Origin from;
     private final boolean isPrivate;
     private String mechanism = "";
-    private @Nullable ScramProof scram;
+    private @Nullable ScramExchange scram;
     private boolean expectsRawToken;
     private boolean sawCertificate;
     private String missing; // why nothing but a login may be asked for; empty once anything may
     private Runnable unwatch = () -> {};
     private boolean closed;
-    private Permissions permissions;
+    private Caller permissions;
 
-    Login(KafkaConnection.Door door, FrameConnection connection) {
-        this.entrance = door.entrance();
+    Login(ListenerPolicy policy, Authentication authentication, FrameConnection connection) {
+        this.authentication = authentication;
         this.connection = connection;
-        this.from = new Origin(door.listener(), connection.remoteAddress().getHostAddress());
-        this.isPrivate = door.isPrivate() || connection.remoteAddress().isLoopbackAddress();
-        this.missing = door.mustLogIn() ? "this listener wants to know who it is" : "";
-        this.permissions = entrance.anonymous(from);
+        this.from = new Origin(policy.name(), connection.remoteAddress());
+        this.isPrivate = policy.tls() || connection.remoteAddress().isLoopbackAddress();
+        this.missing = policy.requiresLogin() ? "this listener wants to know who it is" : "";
+        this.permissions = authentication.anonymous(from);
     }
 
-    Permissions permissions() {
+    Caller permissions() {
         return permissions;
     }
 
@@ -83,9 +82,9 @@ final class Login {
     private void byCertificate(List<X509Certificate> chain) {
         try {
             if (!chain.isEmpty()) {
-                isHere(entrance.byCertificate(chain, from));
+                isHere(authentication.byCertificate(chain, from));
             }
-        } catch (Refusal e) {
+        } catch (BrokerException e) {
             missing = String.valueOf(e.getMessage());
         }
     }
@@ -97,7 +96,7 @@ final class Login {
         boolean isKnown = MECHANISMS.contains(mechanism);
         expectsRawToken = isKnown && call.version() == 0;
         scram = ScramMechanism.of(mechanism)
-                .map(wanted -> new ScramProof(wanted, entrance::challenge))
+                .map(wanted -> authentication.scram(wanted, from))
                 .orElse(null);
         call.answer(new SaslHandshakeResponseData()
                 .setErrorCode((isKnown ? Errors.NONE : Errors.UNSUPPORTED_SASL_MECHANISM).code())
@@ -106,7 +105,7 @@ final class Login {
 
     void authenticate(Call call, SaslAuthenticateRequestData request) {
         if (scram != null) {
-            call.answer(step(scram, request.authBytes()));
+            call.answer(reply(scram.next(request.authBytes())));
         } else if (mechanism.equals(PLAIN)) {
             call.answer(plain(request.authBytes()));
         } else {
@@ -116,53 +115,32 @@ final class Login {
         }
     }
 
-    /** The message is the authorization id, the user name and the password, separated by NUL (RFC 4616). */
     private CompletableFuture<SaslAuthenticateResponseData> plain(byte[] message) {
-        if (!isPrivate) {
-            return CompletableFuture.completedFuture(refused(IN_THE_CLEAR));
-        }
-        String[] parts = new String(message, StandardCharsets.UTF_8).split("\0", -1);
-        if (parts.length != 3 || parts[1].isEmpty()) {
-            return CompletableFuture.completedFuture(refused(Entrance.WRONG_PASSWORD));
-        }
-        if (!parts[0].isEmpty() && !parts[0].equals(parts[1])) {
-            return failed(parts[1], OTHER_IDENTITY);
-        }
-        return entrance.check(parts[1], parts[2], from)
-                .thenApplyAsync(
-                        user -> {
-                            user.ifPresent(this::succeeded);
-                            return user.isPresent()
-                                    ? new SaslAuthenticateResponseData()
-                                    : refused(Entrance.WRONG_PASSWORD);
-                        },
-                        connection::execute);
+        return isPrivate
+                ? reply(authentication
+                        .byPlainMessage(message, from)
+                        .thenApply(caller -> new ScramExchange.Reply(new byte[0], caller)))
+                : CompletableFuture.completedFuture(refused(IN_THE_CLEAR));
     }
 
-    private CompletableFuture<SaslAuthenticateResponseData> step(ScramProof proof, byte[] message) {
-        Optional<byte[]> reply = proof.next(message);
-        if (reply.isEmpty()) {
-            return failed(proof.claimed(), proof.asksForOtherIdentity() ? OTHER_IDENTITY : Entrance.WRONG_PASSWORD);
-        }
-        return entrance.turn(proof.claimed(), from)
-                .thenApplyAsync(
-                        now -> {
-                            proof.proven().ifPresent(this::succeeded);
-                            return new SaslAuthenticateResponseData().setAuthBytes(reply.get());
-                        },
-                        connection::execute);
+    private CompletableFuture<SaslAuthenticateResponseData> reply(CompletableFuture<ScramExchange.Reply> step) {
+        return step.handleAsync(
+                (reply, failure) -> {
+                    if (failure != null) {
+                        Error error = BrokerException.errorOf(failure);
+                        return refused(error.getMessage())
+                                .setErrorCode(Codes.of(error).code());
+                    }
+                    if (reply.caller() != null) {
+                        expectsRawToken = false;
+                        isHere(reply.caller());
+                    }
+                    return new SaslAuthenticateResponseData().setAuthBytes(reply.message());
+                },
+                connection::execute);
     }
 
-    private CompletableFuture<SaslAuthenticateResponseData> failed(String name, String why) {
-        return entrance.failed(name, from, why).thenApply(now -> refused(why));
-    }
-
-    private void succeeded(UserImage user) {
-        expectsRawToken = false;
-        isHere(entrance.byPassword(user, from));
-    }
-
-    private void isHere(Permissions who) {
+    private void isHere(Caller who) {
         if (!closed) {
             unwatch.run();
             permissions = who;

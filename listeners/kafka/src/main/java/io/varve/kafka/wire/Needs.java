@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.wire;
 
-import io.varve.kafka.port.Entrance.Permissions;
+import io.varve.broker.security.Caller;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.util.EnumMap;
@@ -115,7 +115,7 @@ final class Needs {
 
     /** Why not, for the whole request; {@code NONE} if the caller may. */
     @SuppressWarnings("unchecked") // a key's requests are all of one class
-    static Errors refusal(ApiKeys key, ApiMessage request, Permissions permissions) {
+    static Errors refusal(ApiKeys key, ApiMessage request, Caller permissions) {
         for (Need<?> need : Objects.requireNonNull(ALL.get(key))) {
             boolean mayAll = ((Need<ApiMessage>) need)
                     .names()

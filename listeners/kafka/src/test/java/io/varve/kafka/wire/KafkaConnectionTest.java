@@ -4,6 +4,10 @@ package io.varve.kafka.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.broker.fixture.TestImage;
+import io.varve.broker.fixture.TestSecurity;
+import io.varve.broker.listener.CallObserver;
+import io.varve.broker.listener.ListenerPolicy;
 import io.varve.transport.EventLoops;
 import io.varve.transport.FrameLimits;
 import io.varve.transport.FrameServer;
@@ -39,8 +43,7 @@ import org.junit.jupiter.api.Timeout;
 /** One client's connection, whose requests are answered when a test says so. */
 @Timeout(60)
 class KafkaConnectionTest {
-    private static final KafkaConnection.Door DOOR =
-            new KafkaConnection.Door(new TestEntrance(), "kafka", false, false);
+    private final TestSecurity security = new TestSecurity(new TestImage());
 
     private final EventLoops loops = EventLoops.open("kafka", 1);
     private final List<Call> begun = new CopyOnWriteArrayList<>();
@@ -57,7 +60,19 @@ class KafkaConnectionTest {
                 loops,
                 ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                 new FrameLimits(1 << 20, 1 << 20, Duration.ofSeconds(60)),
-                connection -> new KafkaConnection(connection, apis, DOOR, TestEntrance.ROOM, Traffic.NONE));
+                connection -> new KafkaConnection(
+                        connection,
+                        apis,
+                        new ListenerPolicy("kafka", false, false),
+                        security.authentication,
+                        new KafkaConnection.Room() {
+                            public boolean isThere() {
+                                return true;
+                            }
+
+                            public void whenThere(Runnable event) {}
+                        },
+                        CallObserver.NONE));
         client = new Socket(InetAddress.getLoopbackAddress(), server.port());
     }
 

@@ -4,8 +4,11 @@ package io.varve.kafka.wire;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
+import io.varve.broker.fixture.TestImage;
+import io.varve.broker.fixture.TestSecurity;
+import io.varve.broker.listener.CallObserver;
+import io.varve.broker.listener.ListenerPolicy;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.transport.EventLoops;
 import io.varve.transport.FrameLimits;
@@ -22,7 +25,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -57,8 +59,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LoginTest {
     private static final String CLIENT_NONCE = "fyko+d2lbbFgONRv9qkxdawL";
 
+    private static final int THROTTLED_FROM = 6;
+
     private final EventLoops loops = EventLoops.open("kafka", 1);
-    private final TestEntrance entrance = new TestEntrance();
+    private final TestSecurity security = new TestSecurity(new TestImage());
     private final List<String> served = new CopyOnWriteArrayList<>();
     private FrameServer server;
     private Socket client;
@@ -70,15 +74,27 @@ class LoginTest {
         KafkaConnection.serveLogin(apis);
         apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis))
                 .serve(ApiKeys.HEARTBEAT, 0, 4, (call, request) -> {
-                    served.add(call.permissions().who().principal());
+                    served.add(call.caller().principal());
                     call.answer(new HeartbeatResponseData());
                 });
-        KafkaConnection.Door door = new KafkaConnection.Door(entrance, "kafka", false, true);
+        security.user("alice");
         server = FrameServer.start(
                 loops,
                 ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                 new FrameLimits(1 << 20, 1 << 20, Duration.ofSeconds(60)),
-                connection -> new KafkaConnection(connection, apis, door, TestEntrance.ROOM, Traffic.NONE));
+                connection -> new KafkaConnection(
+                        connection,
+                        apis,
+                        new ListenerPolicy("kafka", false, true),
+                        security.authentication,
+                        new KafkaConnection.Room() {
+                            public boolean isThere() {
+                                return true;
+                            }
+
+                            public void whenThere(Runnable event) {}
+                        },
+                        CallObserver.NONE));
         client = new Socket(InetAddress.getLoopbackAddress(), server.port());
     }
 
@@ -110,7 +126,7 @@ class LoginTest {
     @CsvSource({"0, SHA_256, ''", "0, SHA_512, a=alice", "1, SHA_256, a=alice", "1, SHA_512, ''"})
     void shouldLogInWithScram(int version, ScramMechanism mechanism, String authorizationId) throws IOException {
         handshake(version, mechanism.word());
-        scram(mechanism, authorizationId, TestEntrance.PASSWORD, nonce -> nonce);
+        scram(mechanism, authorizationId, TestSecurity.PASSWORD, nonce -> nonce);
         ask(heartbeat());
         assertThat(served).containsExactly("User:alice");
     }
@@ -118,7 +134,7 @@ class LoginTest {
     @Test
     void shouldAcceptTheRepeatedClientNonceOfOlderLibrdkafka() throws IOException {
         handshake(1, "SCRAM-SHA-256");
-        scram(ScramMechanism.SHA_256, "", TestEntrance.PASSWORD, nonce -> CLIENT_NONCE + nonce);
+        scram(ScramMechanism.SHA_256, "", TestSecurity.PASSWORD, nonce -> CLIENT_NONCE + nonce);
         ask(heartbeat());
         assertThat(served).containsExactly("User:alice");
     }
@@ -127,7 +143,7 @@ class LoginTest {
     @ValueSource(strings = {"x%s", "%sx", "%1$s%1$s", CLIENT_NONCE, CLIENT_NONCE + CLIENT_NONCE + "%s"})
     void shouldRefuseEveryOtherNonceEvenWithTheRightPassword(String form) throws IOException {
         handshake(1, "SCRAM-SHA-256");
-        assertThatThrownBy(() -> scram(ScramMechanism.SHA_256, "", TestEntrance.PASSWORD, form::formatted))
+        assertThatThrownBy(() -> scram(ScramMechanism.SHA_256, "", TestSecurity.PASSWORD, form::formatted))
                 .hasMessage("wrong name or password");
         assertNothingIsServed();
     }
@@ -145,7 +161,7 @@ class LoginTest {
     void shouldRefuseAnAuthorizationIdThatIsNotTheUserName(String mechanism, String token) throws IOException {
         handshake(1, mechanism);
         assertThatThrownBy(() -> exchange(token.replace('|', '\0'))).hasMessageContaining("authorization id differs");
-        assertThat(entrance.audit).singleElement().asString().startsWith("alice: the authorization id differs");
+        assertThat(security.audit).singleElement().asString().contains("User:alice", "the authorization id differs");
         assertNothingIsServed();
     }
 
@@ -154,33 +170,28 @@ class LoginTest {
         handshake(0, "SCRAM-SHA-512");
         assertThatThrownBy(() -> scram(ScramMechanism.SHA_512, "", "wrong", nonce -> nonce))
                 .isInstanceOf(EOFException.class);
-        assertThat(entrance.audit).containsExactly("alice: wrong name or password");
+        assertThat(security.audit).singleElement().asString().contains("User:alice", "wrong name or password");
     }
 
     @Test
     void shouldThrottleAndAuditAWrongRawTokenAndServeNothingBehindIt() throws IOException {
-        entrance.throttle = new CompletableFuture<>();
+        failUntilThrottled();
         handshake(0, "PLAIN");
         send("\0alice\0wrong".getBytes(UTF_8));
         send(bytes(heartbeat()));
-        await().until(() -> entrance.throttle.getNumberOfDependents() > 0);
-        assertThat(entrance.audit).containsExactly("alice: wrong name or password");
 
-        entrance.throttle.complete(null);
         assertThatThrownBy(this::receive).isInstanceOf(IOException.class);
+        assertThat(security.audit).hasSize(THROTTLED_FROM + 1);
         assertThat(served).isEmpty();
     }
 
     @Test
     void shouldServeARequestBehindARawTokenOnceTheThrottleAllowsTheLogin() throws IOException {
-        entrance.throttle = new CompletableFuture<>();
+        failUntilThrottled();
         handshake(0, "PLAIN");
         send("\0alice\0secret".getBytes(UTF_8));
         send(bytes(heartbeat()));
-        await().until(() -> entrance.throttle.getNumberOfDependents() > 0);
-        assertThat(served).isEmpty();
 
-        entrance.throttle.complete(null);
         assertThat(receive()).isEmpty();
         assertThat(receive()).isNotEmpty();
         assertThat(served).containsExactly("User:alice");
@@ -200,6 +211,12 @@ class LoginTest {
         assertThat(refused.error()).isEqualTo(Errors.UNSUPPORTED_SASL_MECHANISM);
         assertThat(refused.enabledMechanisms()).containsExactly("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512");
         assertThat(handshake(0, "PLAIN").error()).isEqualTo(Errors.NONE);
+    }
+
+    private void failUntilThrottled() {
+        for (int i = 0; i < THROTTLED_FROM; i++) {
+            security.authentication.byPlainMessage("root\0alice\0x".getBytes(UTF_8), TestSecurity.ORIGIN);
+        }
     }
 
     private void assertNothingIsServed() {

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.security;
+
+import io.varve.metadata.access.AccessMode;
+import io.varve.metadata.access.AccessRule;
+import io.varve.metadata.access.AccessRules;
+import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.SecurityImage;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
+import java.util.EnumSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** What the cluster's rules come to on this node, as far as it has heard of them. <i>Thread-safe.</i> */
+public final class AccessControl {
+
+    /** What Kafka calls the cluster in its rules. */
+    public static final String CLUSTER = "kafka-cluster";
+
+    private static final Set<Operation> CHANGES = EnumSet.of(
+            Operation.OPERATION_CREATE,
+            Operation.OPERATION_DELETE,
+            Operation.OPERATION_ALTER,
+            Operation.OPERATION_ALTER_CONFIGS);
+
+    /** An operator's changes that need no more than a reader's right. */
+    private static final Set<String> CHANGING_CALLS = Set.of("ResetOffsets", "RemoveMembers");
+
+    private final Supplier<MetadataImage> image;
+    private final AccessMode firstMode;
+    private final AuditLog audit;
+    private final OpenCalls calls;
+    private final RateLimiter producers = new RateLimiter(System::nanoTime);
+    private final RateLimiter consumers = new RateLimiter(System::nanoTime);
+    private final DenialLog refusals;
+    // Volatile: whoever finds it older than the image makes it anew; two who do so make equal ones.
+    private volatile AccessRules rules = new AccessRules(SecurityImage.EMPTY);
+
+    /** @param firstMode what counts until the cluster has a mode */
+    public AccessControl(Supplier<MetadataImage> image, AccessMode firstMode, AuditLog audit) {
+        this.image = image;
+        this.firstMode = firstMode;
+        this.audit = audit;
+        this.refusals = new DenialLog(audit, System::currentTimeMillis);
+        this.calls = new OpenCalls(() -> image.get().security(), System::currentTimeMillis);
+    }
+
+    public AuditLog audit() {
+        return audit;
+    }
+
+    public OpenCalls calls() {
+        return calls;
+    }
+
+    public boolean isEnforcing() {
+        return mode(rules()) == AccessMode.ENFORCE;
+    }
+
+    private AccessMode mode(AccessRules now) {
+        return now.image().isDecided() ? now.image().mode() : firstMode;
+    }
+
+    int produced(String principal, long bytes) {
+        return producers.charge(
+                principal, image.get().security().quota(principal).produce(), bytes);
+    }
+
+    int consumed(String principal, long bytes) {
+        return consumers.charge(
+                principal, image.get().security().quota(principal).consume(), bytes);
+    }
+
+    /** The same object as long as nothing has changed. */
+    public AccessRules rules() {
+        SecurityImage now = image.get().security();
+        AccessRules known = rules;
+        if (known.image() != now) {
+            known = new AccessRules(now);
+            rules = known;
+        }
+        return known;
+    }
+
+    public DenialLog denials() {
+        return refusals;
+    }
+
+    /** Whether it passes; it is noted if a rule would be missing, or if it is a change. */
+    boolean passes(Caller by, Operation operation, Resource resource, String name) {
+        AccessRules now = rules();
+        AccessMode mode = mode(now);
+        boolean isAllowed = mode == AccessMode.OFF || isAllowed(now, by.who(), operation, resource, name);
+        if (isAllowed && !CHANGES.contains(operation) && !CHANGING_CALLS.contains(by.call())) {
+            return true;
+        }
+        AccessRequest question = new AccessRequest(operation, resource, AclText.shortened(name));
+        Optional<AccessRule> rule = mode == AccessMode.OFF
+                ? Optional.empty()
+                : now.decide(by.who(), operation, resource, name).rule();
+        if (isAllowed) {
+            audit.allowed(by, question, rule);
+        } else {
+            refusals.note(by, question, rule, mode);
+        }
+        return isAllowed || mode == AccessMode.OBSERVE;
+    }
+
+    /** Whether anybody would notice that something is left out of an answer. */
+    boolean sees(Asker who, Operation operation, Resource resource, String name) {
+        AccessRules now = rules();
+        return mode(now) != AccessMode.ENFORCE || isAllowed(now, who, operation, resource, name);
+    }
+
+    private static boolean isAllowed(
+            AccessRules rules, Asker who, Operation operation, Resource resource, String name) {
+        return rules.decide(who, operation, resource, name).isAllowed()
+                // Who may make any topic may make this one; who may write to one may do it in order and once.
+                || (operation == Operation.OPERATION_CREATE
+                        && resource == Resource.RESOURCE_TOPIC
+                        && rules.decide(who, operation, Resource.RESOURCE_CLUSTER, CLUSTER)
+                                .isAllowed())
+                || (operation == Operation.OPERATION_IDEMPOTENT_WRITE
+                        && rules.mayToAny(who, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC));
+    }
+}

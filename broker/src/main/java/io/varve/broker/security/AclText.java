@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.security;
+
+import io.varve.metadata.access.AccessRule;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
+import java.util.Locale;
+
+/** Operations and resources as people read and type them. */
+public final class AclText {
+
+    private static final int LONGEST_NAME = 255;
+
+    private AclText() {}
+
+    /** Of a name that anybody can send, as much as is kept. */
+    static String shortened(String name) {
+        return name.length() > LONGEST_NAME ? name.substring(0, LONGEST_NAME) + "..." : name;
+    }
+
+    public static String of(Operation operation) {
+        return word(operation.name(), "OPERATION_");
+    }
+
+    public static String of(Resource resource) {
+        return word(resource.name(), "RESOURCE_");
+    }
+
+    static String of(AccessRule rule) {
+        return "%s %s %s %s:%s%s from %s"
+                .formatted(
+                        rule.allows() ? "allow" : "deny",
+                        rule.principal(),
+                        of(rule.operation()),
+                        of(rule.resource()),
+                        rule.name(),
+                        rule.isPrefix() ? "*" : "",
+                        rule.host());
+    }
+
+    private static String word(String name, String prefix) {
+        return name.substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}

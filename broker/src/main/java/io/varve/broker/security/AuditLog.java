@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.security;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.varve.metadata.access.AccessRule;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Who changed what, who was refused and who could not log in: one line of JSON each, under a name of its own, so that it can go
+ * elsewhere than the log. <i>Thread-safe.</i>
+ */
+public final class AuditLog {
+
+    /** Of the lines in the log. */
+    public static final String NAME = "varve.audit";
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private final Consumer<String> lines;
+
+    public AuditLog() {
+        Logger logger = LoggerFactory.getLogger(NAME);
+        this.lines = logger::info;
+    }
+
+    /** @param lines gets each */
+    public AuditLog(Consumer<String> lines) {
+        this.lines = lines;
+    }
+
+    /** Users, rules, quotas or certificates have changed. */
+    public void changed(Caller by, String what) {
+        Map<String, Object> line = line("change", by);
+        line.put("what", what);
+        write(line);
+    }
+
+    /** Somebody was let through to change something; whether that succeeds is not known yet. */
+    void allowed(Caller by, AccessRequest question, Optional<AccessRule> rule) {
+        write(line("allowed", by, question, rule));
+    }
+
+    /** @param isEnforced else it passed, and would have been refused */
+    void refused(Caller by, AccessRequest question, Optional<AccessRule> rule, long count, boolean isEnforced) {
+        Map<String, Object> line = line(isEnforced ? "refused" : "would-refuse", by, question, rule);
+        line.put("count", count);
+        write(line);
+    }
+
+    void loginFailed(String principal, Origin from, String why) {
+        Map<String, Object> line = line("login-failed", principal, from);
+        line.put("why", why);
+        write(line);
+    }
+
+    private static Map<String, Object> line(
+            String event, Caller by, AccessRequest question, Optional<AccessRule> rule) {
+        Map<String, Object> line = line(event, by);
+        line.put("operation", AclText.of(question.operation()));
+        line.put("resource", AclText.of(question.resource()));
+        line.put("name", question.name());
+        rule.ifPresent(decided -> line.put("rule", AclText.of(decided)));
+        return line;
+    }
+
+    private static Map<String, Object> line(String event, Caller by) {
+        Map<String, Object> line = line(event, by.who().principal(), by.origin());
+        line.put("call", by.call());
+        return line;
+    }
+
+    private static Map<String, Object> line(String event, String principal, Origin from) {
+        Map<String, Object> line = new LinkedHashMap<>();
+        line.put("time", Instant.now().toString());
+        line.put("event", event);
+        line.put("principal", principal);
+        line.put("address", from.listener().isEmpty() ? "" : from.host());
+        line.put("listener", from.listener());
+        return line;
+    }
+
+    private void write(Map<String, Object> line) {
+        try {
+            lines.accept(JSON.writeValueAsString(line));
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("texts and numbers are JSON", e);
+        }
+    }
+}

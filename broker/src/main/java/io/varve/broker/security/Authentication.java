@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.security;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.ScramMechanism;
+import io.varve.metadata.access.UserImage;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.LoginResponse;
+import io.varve.transport.ClientCertificates;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns a password, certificate, token or nothing into a {@link Caller}. Every failure is a {@link BrokerException}, and is audited and
+ * throttled here. Futures complete on any thread. <i>Thread-safe.</i>
+ */
+public final class Authentication {
+    /** The reason for a failed login that does not reveal whether the user exists. */
+    public static final String WRONG_PASSWORD = "wrong name or password";
+
+    static final String OTHER_IDENTITY =
+            "the authorization id differs from the user name: leave it empty, or make both the same";
+
+    private final Passwords passwords;
+    private final Tokens tokens = new Tokens(System::nanoTime);
+    private final Function<List<X509Certificate>, String> certificateProblem;
+    private final OwnerFile owner;
+    private final AccessControl control;
+
+    /** @param certificateProblem returns why a client's chain is not trusted, or the empty string */
+    public Authentication(
+            Passwords passwords,
+            Function<List<X509Certificate>, String> certificateProblem,
+            OwnerFile owner,
+            AccessControl control) {
+        this.passwords = passwords;
+        this.certificateProblem = certificateProblem;
+        this.owner = owner;
+        this.control = control;
+    }
+
+    /**
+     * The connection that an HTTP request arrived on.
+     *
+     * @param isLocal whether the client runs on this machine
+     * @param tls null for plaintext
+     */
+    public record HttpConnection(
+            Origin origin, boolean isLocal, @Nullable SSLSession tls, boolean requiresLogin) {}
+
+    public Caller anonymous(Origin origin) {
+        return new Caller(control, Credential.of(Asker.ANONYMOUS), origin);
+    }
+
+    /** A client that another node authenticated. Listeners must not use it. */
+    public Caller forwarded(String principal, Origin origin) {
+        return principal.isEmpty() ? anonymous(origin) : new Caller(control, Credential.of(principal), origin);
+    }
+
+    /** @throws BrokerException if the chain is untrusted, revoked or expired */
+    public Caller byCertificate(List<X509Certificate> chain, Origin origin) {
+        Credential credential = Credential.of(chain);
+        String problem = certificateProblem.apply(chain);
+        String why = problem.isEmpty()
+                ? control.calls().whyVoid(credential)
+                : "the certificate of " + credential.principal() + " " + problem;
+        if (!why.isEmpty()) {
+            control.audit().loginFailed(credential.principal(), origin, why);
+            throw refused(why, "varve cert client NAME makes another one");
+        }
+        return new Caller(control, credential, origin);
+    }
+
+    /** SASL PLAIN (RFC 4616): the authorization id, the user name and the password, separated by NUL. */
+    public CompletableFuture<Caller> byPlainMessage(byte[] message, Origin origin) {
+        String[] parts = new String(message, StandardCharsets.UTF_8).split("\0", -1);
+        if (parts.length != 3 || parts[1].isEmpty()) {
+            return CompletableFuture.failedFuture(refused(WRONG_PASSWORD, ""));
+        }
+        return parts[0].isEmpty() || parts[0].equals(parts[1])
+                ? byPassword(parts[1], parts[2], origin, WRONG_PASSWORD)
+                : failed(parts[1], origin, OTHER_IDENTITY);
+    }
+
+    /** Starts a SCRAM login with the mechanism that the client chose. */
+    public ScramExchange scram(ScramMechanism mechanism, Origin origin) {
+        return new ScramExchange(this, passwords, mechanism, null, origin);
+    }
+
+    /** Starts a SCRAM login of this user, with the strongest mechanism that the user has. */
+    public ScramExchange scram(String user, Origin origin) {
+        return new ScramExchange(this, passwords, passwords.strongest(user), user, origin);
+    }
+
+    /** Returns a token for the Authorization header. The caller must have logged in with a password. */
+    public LoginResponse.Builder issueToken(Caller caller) {
+        return LoginResponse.newBuilder()
+                .setToken(
+                        tokens.issue(Objects.requireNonNull(caller.credential().user())))
+                .setLifetimeMs(Tokens.LIFETIME.toMillis());
+    }
+
+    /** Authenticates by the Authorization header, or else by the certificate. An invalid credential never counts as anonymous. */
+    public CompletableFuture<Caller> byHeader(@Nullable String authorization, HttpConnection connection) {
+        try {
+            if (authorization == null) {
+                return CompletableFuture.completedFuture(withoutHeader(connection));
+            }
+            int space = authorization.indexOf(' ');
+            String value = authorization.substring(space + 1).strip();
+            return switch (authorization.substring(0, Math.max(0, space)).toLowerCase(Locale.ROOT)) {
+                case "varve" -> CompletableFuture.completedFuture(byToken(value, connection.origin()));
+                case "varve-owner" -> CompletableFuture.completedFuture(byOwnerFile(value, connection));
+                case "basic" -> byBasic(value, connection);
+                default ->
+                    throw new BrokerException(
+                            ErrorReason.ERROR_REASON_UNSUPPORTED_SASL_MECHANISM,
+                            "the authorization header is of a kind that is unknown here",
+                            "use Basic, or Varve with a token of LoginService");
+            };
+        } catch (BrokerException refusal) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+    }
+
+    private Caller withoutHeader(HttpConnection connection) {
+        List<X509Certificate> chain = ClientCertificates.shown(connection.tls());
+        if (!chain.isEmpty()) {
+            return byCertificate(chain, connection.origin());
+        }
+        if (connection.requiresLogin()) {
+            throw refused(
+                    "this listener wants to know who calls",
+                    "say who you are: --user NAME --password-file FILE, --cert FILE --cert-key FILE, or --profile NAME");
+        }
+        return anonymous(connection.origin());
+    }
+
+    private Caller byToken(String token, Origin origin) {
+        return tokens.find(token)
+                .filter(credential -> control.calls().whyVoid(credential).isEmpty())
+                .map(credential -> new Caller(control, credential, origin))
+                .orElseThrow(() -> new BrokerException(
+                        ErrorReason.ERROR_REASON_LOGIN_EXPIRED,
+                        "the token has ended, or is not one of this node",
+                        "log in again"));
+    }
+
+    private Caller byOwnerFile(String token, HttpConnection connection) {
+        if (connection.isLocal() && owner.isToken(token)) {
+            return new Caller(control, Credential.of(Asker.OWNER), connection.origin());
+        }
+        String why = "that is not the word in this node's owner file";
+        control.audit().loginFailed(Asker.OWNER, connection.origin(), why);
+        throw refused(why, "the node writes another at each start, and takes it from its own machine only");
+    }
+
+    private CompletableFuture<Caller> byBasic(String value, HttpConnection connection) {
+        if (connection.tls() == null && !connection.isLocal()) {
+            throw refused(
+                    "a password came in the clear, and was not looked at",
+                    "use a listener with TLS, and change the password");
+        }
+        String[] parts = decoded(value).split(":", 2);
+        if (parts.length < 2) {
+            throw refused("the authorization header is not Base64 of NAME:PASSWORD", "");
+        }
+        return byPassword(parts[0], parts[1], connection.origin(), wrongPassword(parts[0]));
+    }
+
+    private CompletableFuture<Caller> byPassword(String name, String password, Origin origin, String ifWrong) {
+        return passwords.check(name, password, origin).handle((user, failure) -> {
+            if (failure != null) {
+                throw new BrokerException(
+                        ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
+                        "too many log in at this moment",
+                        "try again soon");
+            }
+            return verified(user.orElseThrow(() -> refused(ifWrong, "")), origin);
+        });
+    }
+
+    Caller verified(UserImage user, Origin origin) {
+        return new Caller(control, Credential.of(user), origin);
+    }
+
+    /** Audits and counts the failure, and reports it when the throttle allows. */
+    <T> CompletableFuture<T> failed(String name, Origin origin, String why) {
+        return passwords.failed(name, origin, why).thenApply(due -> {
+            throw refused(why, "");
+        });
+    }
+
+    /** The message for protocols that name the user. */
+    public static String wrongPassword(String name) {
+        return WRONG_PASSWORD + " for " + AclText.shortened(name);
+    }
+
+    private static String decoded(String value) {
+        try {
+            return new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException e) {
+            return "";
+        }
+    }
+
+    private static BrokerException refused(String message, String hint) {
+        return new BrokerException(ErrorReason.ERROR_REASON_SASL_AUTHENTICATION_FAILED, message, hint);
+    }
+}

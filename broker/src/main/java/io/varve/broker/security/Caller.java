@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.security;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.metadata.access.Asker;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Outcome;
+import io.varve.proto.v1.Resource;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The client of a request: its principal, origin, permissions and quotas. Every broker operation takes one as a parameter.
+ * {@link Authentication} creates it once per login, and {@link #during} adds what belongs to one request. <i>Thread-safe.</i>
+ */
+public final class Caller {
+    /** How long the node works on a request that has no deadline of its own. */
+    public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final Origin NODE = new Origin("", InetAddress.getLoopbackAddress());
+
+    private final @Nullable AccessControl control; // null for the node itself
+    private final Credential credential;
+    private final Asker who;
+    private final Origin origin;
+    private final String call;
+    private final String clientId;
+    private final long deadlineNanos;
+
+    Caller(@Nullable AccessControl control, Credential credential, Origin origin) {
+        this.control = control;
+        this.credential = credential;
+        this.who = new Asker(credential.principal(), control == null ? "" : origin.host());
+        this.origin = origin;
+        this.call = "";
+        this.clientId = "";
+        this.deadlineNanos = System.nanoTime() + DEFAULT_TIMEOUT.toNanos();
+    }
+
+    private Caller(Caller login, String call, String clientId, Duration timeout) {
+        this.control = login.control;
+        this.credential = login.credential;
+        this.who = login.who;
+        this.origin = login.origin;
+        this.call = call;
+        this.clientId = clientId;
+        this.deadlineNanos = System.nanoTime() + timeout.toNanos();
+    }
+
+    /** The node itself, which has every permission and no quota. Listeners must not use it. */
+    public static Caller cluster() {
+        return new Caller(null, Credential.of(Asker.CLUSTER), NODE);
+    }
+
+    /**
+     * Returns the same client within one request.
+     *
+     * @param call the request's name in the audit log
+     * @param clientId untrusted text; empty if the client sent none
+     * @param timeout how long the client waits, from now
+     */
+    public Caller during(String call, String clientId, Duration timeout) {
+        return new Caller(this, call, clientId, timeout);
+    }
+
+    public String principal() {
+        return who.principal();
+    }
+
+    /** The principal and host, as ACLs match them. */
+    public Asker who() {
+        return who;
+    }
+
+    public Origin origin() {
+        return origin;
+    }
+
+    public String clientId() {
+        return clientId;
+    }
+
+    /** The time until the client stops waiting; never negative. */
+    public Duration timeLeft() {
+        return Duration.ofNanos(Math.max(0, deadlineNanos - System.nanoTime()));
+    }
+
+    String call() {
+        return call;
+    }
+
+    Credential credential() {
+        return credential;
+    }
+
+    /** Charges the produce quota, and returns the milliseconds that the client must now wait. */
+    public int produced(long bytes) {
+        return control == null ? 0 : control.produced(who.principal(), bytes);
+    }
+
+    /** Charges the consume quota, and returns the milliseconds that the client must now wait. */
+    public int consumed(long bytes) {
+        return control == null ? 0 : control.consumed(who.principal(), bytes);
+    }
+
+    /**
+     * Watches the password or certificate, and returns the action that stops watching.
+     *
+     * @param onRevoked receives the reason, once and on any thread, when the credential stops being valid
+     */
+    public Runnable watch(Consumer<String> onRevoked) {
+        return control == null ? () -> {} : control.calls().watch(credential, onRevoked);
+    }
+
+    /**
+     * Counts one open call of the principal, and returns the action to run when it ends.
+     *
+     * @throws BrokerException if the principal has too many
+     */
+    public Runnable openCall() {
+        return control == null ? () -> {} : control.calls().count(who.principal());
+    }
+
+    public io.varve.group.Caller asGroupClient() {
+        return new io.varve.group.Caller(clientId, origin.address(), who.principal(), this::readsByPattern);
+    }
+
+    /** Whether the client has this permission. Denials and changes are audited. */
+    public boolean may(Operation operation, Resource resource, String name) {
+        return control == null || control.passes(this, operation, resource, name);
+    }
+
+    /** As {@link #may}, but returns the error to report, or null if the client has the permission. */
+    public @Nullable Error denial(Operation operation, Resource resource, String name) {
+        return may(operation, resource, name) ? null : error(operation, resource, name);
+    }
+
+    /** As {@link #may}, but throws a {@link BrokerException} if the client lacks the permission. */
+    public void require(Operation operation, Resource resource, String name) {
+        if (!may(operation, resource, name)) {
+            throw new BrokerException(error(operation, resource, name));
+        }
+    }
+
+    /** As {@link #may}, for filtering a list: nothing is audited. */
+    public boolean sees(Operation operation, Resource resource, String name) {
+        return control == null || control.sees(who, operation, resource, name);
+    }
+
+    public boolean seesTopic(String name) {
+        return sees(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name);
+    }
+
+    public boolean seesGroup(String id) {
+        return sees(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_GROUP, id);
+    }
+
+    /** While ACLs are only observed, a pattern includes a denied topic, and the denial is audited. */
+    private boolean readsByPattern(String topic) {
+        return sees(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic)
+                && may(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic);
+    }
+
+    /** Identifies the current ACLs: decisions stay valid while this returns the same object. */
+    public @Nullable Object aclVersion() {
+        return control == null ? null : control.rules();
+    }
+
+    private Error error(Operation operation, Resource resource, String name) {
+        String subject = resource == Resource.RESOURCE_CLUSTER ? "the cluster" : AclText.of(resource) + " " + name;
+        String thing = resource == Resource.RESOURCE_CLUSTER ? "cluster" : AclText.of(resource) + ":" + name;
+        String user = principal().startsWith(Asker.USER) ? principal().substring(Asker.USER.length()) : principal();
+        return ErrorReasons.error(
+                reason(resource),
+                principal() + " may not " + AclText.of(operation) + " " + subject,
+                "varve acl allow " + user + " " + AclText.of(operation) + " " + thing,
+                Outcome.OUTCOME_NOT_APPLIED,
+                Map.of("principal", principal(), "operation", AclText.of(operation), "resource", thing));
+    }
+
+    private static ErrorReason reason(Resource resource) {
+        return switch (resource) {
+            case RESOURCE_TOPIC -> ErrorReason.ERROR_REASON_TOPIC_AUTHORIZATION_FAILED;
+            case RESOURCE_GROUP -> ErrorReason.ERROR_REASON_GROUP_AUTHORIZATION_FAILED;
+            case RESOURCE_TRANSACTIONAL_ID -> ErrorReason.ERROR_REASON_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+            case RESOURCE_CLUSTER, RESOURCE_UNSPECIFIED, UNRECOGNIZED ->
+                ErrorReason.ERROR_REASON_CLUSTER_AUTHORIZATION_FAILED;
+        };
+    }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.security;
+
+import io.varve.metadata.access.AccessMode;
+import io.varve.metadata.access.AccessRule;
+import io.varve.metadata.access.Asker;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/** What was refused, or would have been: each question once, with its count. <i>Thread-safe.</i> */
+public final class DenialLog {
+
+    private static final int MOST = 1_000;
+    private static final long TELL_AGAIN_MILLIS = 1_000;
+
+    /** One request can name millions of topics or groups, and each of them is authorized by itself. */
+    static final int LINES_PER_SECOND_MAX = 1_000;
+
+    private final AuditLog audit;
+    private final LongSupplier clock;
+    private final Map<Asked, Seen> all = new LinkedHashMap<>(); // guarded by this; the oldest first
+    private final Map<String, Integer> linesByPrincipal = new HashMap<>(); // guarded by this; of the current second
+    private long currentSecond; // guarded by this
+
+    /** @param clock milliseconds since 1970 */
+    DenialLog(AuditLog audit, LongSupplier clock) {
+        this.audit = audit;
+        this.clock = clock;
+    }
+
+    private record Asked(String principal, AccessRequest question) {}
+
+    private static final class Seen {
+        private String host = "";
+        private long count;
+        private long untold;
+        private long lastMillis;
+        private long toldMillis;
+    }
+
+    /** One question, and how often it was asked. <i>Immutable.</i> */
+    public record Denial(Asker who, Operation operation, Resource resource, String name, long count, long lastMillis) {}
+
+    void note(Caller by, AccessRequest question, Optional<AccessRule> rule, AccessMode mode) {
+        long now = clock.getAsLong();
+        long untold;
+        synchronized (this) {
+            Asked asked = new Asked(by.who().principal(), question);
+            Seen seen = all.remove(asked);
+            seen = seen == null ? new Seen() : seen;
+            all.put(asked, seen);
+            if (all.size() > MOST) {
+                all.remove(all.keySet().iterator().next());
+            }
+            seen.host = by.who().host();
+            seen.count++;
+            seen.untold++;
+            seen.lastMillis = now;
+            if (now - seen.toldMillis < TELL_AGAIN_MILLIS || !takeLine(asked.principal(), now)) {
+                return;
+            }
+            seen.toldMillis = now;
+            untold = seen.untold;
+            seen.untold = 0;
+        }
+        audit.refused(by, question, rule, untold, mode == AccessMode.ENFORCE);
+    }
+
+    private boolean takeLine(String principal, long nowMillis) {
+        long second = TimeUnit.MILLISECONDS.toSeconds(nowMillis);
+        if (second != currentSecond) {
+            currentSecond = second;
+            linesByPrincipal.clear();
+        }
+        return linesByPrincipal.merge(principal, 1, Integer::sum) <= LINES_PER_SECOND_MAX;
+    }
+
+    /** The latest first. */
+    public synchronized List<Denial> all() {
+        List<Denial> found = new ArrayList<>();
+        all.forEach((q, seen) -> found.add(new Denial(
+                new Asker(q.principal(), seen.host),
+                q.question().operation(),
+                q.question().resource(),
+                q.question().name(),
+                seen.count,
+                seen.lastMillis)));
+        found.sort(Comparator.comparingLong(Denial::lastMillis).reversed());
+        return found;
+    }
+}

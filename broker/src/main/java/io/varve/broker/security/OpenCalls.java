@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.security;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.SecurityImage;
+import io.varve.proto.v1.ErrorReason;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/** What callers have open on this node: there is a limit, and streams end with what they began with. <i>Thread-safe.</i> */
+public final class OpenCalls {
+
+    static final int MOST = 5_000;
+
+    private final Supplier<SecurityImage> image;
+    private final LongSupplier clock;
+    private final Map<String, Integer> counts = new ConcurrentHashMap<>();
+    private final Map<Object, Watched> watched = new ConcurrentHashMap<>();
+
+    private record Watched(Credential proof, Consumer<String> end) {}
+
+    /** @param clock milliseconds since 1970 */
+    OpenCalls(Supplier<SecurityImage> image, LongSupplier clock) {
+        this.image = image;
+        this.clock = clock;
+    }
+
+    /**
+     * Returns what is to be run, once, at the end of the call. Those without a name are many, and are not counted as one.
+     *
+     * @throws BrokerException past the limit
+     */
+    Runnable count(String principal) {
+        if (principal.equals(Asker.ANONYMOUS)) {
+            return () -> {};
+        }
+        Runnable ended = () -> counts.computeIfPresent(principal, (who, count) -> count == 1 ? null : count - 1);
+        int open = counts.merge(principal, 1, Integer::sum);
+        if (open > MOST) {
+            ended.run();
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
+                    principal + " would have " + open + " open calls at this node, the limit is " + MOST,
+                    "close what is not used, or give programs users of their own");
+        }
+        return ended;
+    }
+
+    Runnable watch(Credential proof, Consumer<String> end) {
+        if (proof.isForGood()) {
+            return () -> {};
+        }
+        Object key = new Object();
+        Watched one = new Watched(proof, end);
+        watched.put(key, one);
+        endIfVoid(key, one); // a change may have come since the login
+        return () -> watched.remove(key);
+    }
+
+    /** After a change of users, and as time passes. */
+    public void endWhatIsVoid() {
+        watched.forEach(this::endIfVoid);
+    }
+
+    String whyVoid(Credential proof) {
+        return proof.whyVoid(image.get(), clock.getAsLong());
+    }
+
+    private void endIfVoid(Object key, Watched one) {
+        String why = whyVoid(one.proof());
+        if (!why.isEmpty() && watched.remove(key) != null) {
+            one.end().accept(why);
+        }
+    }
+}

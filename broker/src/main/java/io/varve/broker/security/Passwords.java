@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.security;
+
+import io.varve.loop.BoundedPool;
+import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.Hidden;
+import io.varve.metadata.access.ScramMechanism;
+import io.varve.metadata.access.SecurityImage;
+import io.varve.metadata.access.UserImage;
+import io.varve.metadata.access.Verifier;
+import io.varve.transport.PasswordKeys;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Checks names and passwords. That takes milliseconds of a core by design, so it is done by two threads, whoever else works
+ * here goes on, and a right password is known again for a while, by a code that only this process can make. Names that there
+ * are not cost as much as others. <i>Thread-safe.</i>
+ */
+public final class Passwords implements AutoCloseable {
+
+    private static final int THREADS = 2;
+    private static final int WAITING_MOST = 1_000;
+    private static final int WAITING_OF_AN_ADDRESS = 100;
+    private static final int KNOWN_MOST = 10_000;
+    private static final long KNOWN_NANOS = TimeUnit.MINUTES.toNanos(5);
+    private static final long FAILURES_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final int FAILURES_FREE = 5;
+    private static final long SLOW_SECONDS = 1;
+
+    private final Supplier<SecurityImage> image;
+    private final AuditLog audit;
+    private final LongSupplier nanos;
+    private final ThreadPoolExecutor threads;
+    private final Map<String, Integer> waiting = new ConcurrentHashMap<>(); // for a thread, by address
+
+    private final Map<Hidden, Known> known = oldestFirst(); // guarded by this; by the code of name and password
+    private final Map<Asker, Failures> failures = oldestFirst(); // guarded by this
+
+    private record Known(UserImage user, long untilNanos) {}
+
+    private record Failures(int count, long sinceNanos) {}
+
+    /** @param nanos a clock that only goes on */
+    public Passwords(Supplier<SecurityImage> image, AuditLog audit, LongSupplier nanos) {
+        this.image = image;
+        this.audit = audit;
+        this.nanos = nanos;
+        this.threads = BoundedPool.of("passwords", THREADS, WAITING_MOST);
+    }
+
+    private static <K, V> Map<K, V> oldestFirst() {
+        return new LinkedHashMap<>() {
+            @Override
+            protected boolean removeEldestEntry(Map.Entry<K, V> eldest) {
+                return size() > KNOWN_MOST;
+            }
+        };
+    }
+
+    /** The user if this password was right lately, and has not been changed since. */
+    private Optional<UserImage> known(String name, String password) {
+        Hidden code = code(name, password);
+        Known found;
+        synchronized (this) {
+            found = known.get(code);
+        }
+        return image.get()
+                .user(name)
+                .filter(user ->
+                        found != null && user.equals(found.user()) && found.untilNanos() - nanos.getAsLong() > 0);
+    }
+
+    /** The user if it is right. Completes on any thread, with {@link RejectedExecutionException} while too many ask. */
+    CompletableFuture<Optional<UserImage>> check(String name, String password, Origin from) {
+        Optional<UserImage> lately = known(name, password);
+        if (lately.isPresent()) {
+            return turn(name, from).thenApply(now -> lately);
+        }
+        CompletableFuture<Optional<UserImage>> verdict;
+        try {
+            if (waiting.merge(from.host(), 1, Integer::sum) > WAITING_OF_AN_ADDRESS) {
+                throw new RejectedExecutionException(from.host() + " leaves no room for others");
+            }
+            verdict = CompletableFuture.supplyAsync(
+                    () -> known(name, password).or(() -> verify(name, password)), threads);
+        } catch (RejectedExecutionException e) {
+            verdict = CompletableFuture.failedFuture(e);
+        }
+        return verdict.whenComplete((user, failure) ->
+                        waiting.computeIfPresent(from.host(), (host, count) -> count == 1 ? null : count - 1))
+                .thenCompose(user -> (user.isPresent()
+                                ? turn(name, from)
+                                : failed(name, from, Authentication.WRONG_PASSWORD))
+                        .thenApply(now -> user));
+    }
+
+    /** Audits and counts a failed login. Completes when the response is due: many failures slow logins down, but lock no user out. */
+    CompletableFuture<Void> failed(String name, Origin from, String why) {
+        Asker who = asker(name, from);
+        audit.loginFailed(who.principal(), from, why);
+        count(who);
+        return turn(name, from);
+    }
+
+    private static Asker asker(String name, Origin from) {
+        return new Asker(Asker.USER + AclText.shortened(name), from.host());
+    }
+
+    /** Right answers wait as long as wrong ones, or the wait would be the answer. */
+    synchronized CompletableFuture<Void> turn(String name, Origin from) {
+        Failures lately = failures.get(asker(name, from));
+        return lately != null
+                        && lately.count() > FAILURES_FREE
+                        && nanos.getAsLong() - lately.sinceNanos() <= FAILURES_NANOS
+                ? CompletableFuture.runAsync(
+                        () -> {}, CompletableFuture.delayedExecutor(SLOW_SECONDS, TimeUnit.SECONDS))
+                : CompletableFuture.completedFuture(null);
+    }
+
+    private Optional<UserImage> verify(String name, String password) {
+        ScramMechanism mechanism = strongest(name);
+        UserImage user = challenge(name, mechanism);
+        Verifier verifier = user.verifier(mechanism).orElseThrow();
+        if (!verifier(mechanism, password, verifier.salt(), verifier.iterations())
+                .storedKey()
+                .equals(verifier.storedKey())) {
+            return Optional.empty();
+        }
+        synchronized (this) {
+            known.put(code(name, password), new Known(user, nanos.getAsLong() + KNOWN_NANOS));
+        }
+        return Optional.of(user);
+    }
+
+    /** By which this name is asked for its password where the node has the choice. */
+    ScramMechanism strongest(String name) {
+        return image.get()
+                .user(name)
+                .flatMap(user ->
+                        user.verifiers().stream().map(Verifier::mechanism).max(Comparator.naturalOrder()))
+                .orElse(ScramMechanism.SHA_512);
+    }
+
+    /** Returns the user with a verifier of this mechanism, or else a decoy that no password matches. */
+    UserImage challenge(String name, ScramMechanism mechanism) {
+        SecurityImage now = image.get();
+        // Before the first mode there is no secret of the cluster, nor any rule that would hide its users.
+        String text = mechanism.word() + name;
+        Hidden salt = now.isDecided() ? Secrets.code(now.secret(), text) : Secrets.code(text);
+        Hidden hashOfNothing = Hidden.of(new byte[mechanism.keyLength()]);
+        return now.user(name)
+                .filter(user -> user.verifier(mechanism).isPresent())
+                .orElse(new UserImage(
+                        name,
+                        false,
+                        List.of(new Verifier(mechanism, salt, PasswordKeys.ITERATIONS, hashOfNothing, hashOfNothing)),
+                        0));
+    }
+
+    /** What is kept of a new password. */
+    public static List<Verifier> verifiers(String password) {
+        return Arrays.stream(ScramMechanism.values())
+                .map(mechanism -> verifier(mechanism, password, Secrets.draw(), PasswordKeys.ITERATIONS))
+                .toList();
+    }
+
+    private static Verifier verifier(ScramMechanism mechanism, String password, Hidden salt, int iterations) {
+        PasswordKeys keys = PasswordKeys.of(mechanism.digest(), password.toCharArray(), salt.bytes(), iterations);
+        return new Verifier(mechanism, salt, iterations, Hidden.of(keys.stored()), Hidden.of(keys.server()));
+    }
+
+    private synchronized void count(Asker who) {
+        long now = nanos.getAsLong();
+        Failures before = failures.remove(who);
+        Failures after = before == null || now - before.sinceNanos() > FAILURES_NANOS
+                ? new Failures(1, now)
+                : new Failures(before.count() + 1, before.sinceNanos());
+        failures.put(who, after);
+    }
+
+    private static Hidden code(String name, String password) {
+        return Secrets.code("\0" + name + "\0" + password);
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.bootstrap;
+
+import io.varve.broker.security.Passwords;
+import io.varve.broker.security.Secrets;
+import io.varve.metadata.access.AccessMode;
+import io.varve.metadata.access.SecurityImage;
+import io.varve.metadata.command.CommandBody;
+import io.varve.metadata.command.CommandBody.SetAccessMode;
+import io.varve.metadata.command.CommandBody.SetUser;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.machine.SecurityCommands;
+import io.varve.node.config.ListenerConfig;
+import io.varve.node.config.NetworkConfig;
+import io.varve.proto.SecretFile;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What a node does for a cluster that nobody has set up: its first administrator, and rules that count from the start. <i>Immutable.</i> */
+public final class InitialSecurity {
+
+    private static final Logger LOG = LoggerFactory.getLogger(InitialSecurity.class);
+
+    private final boolean isBornSecure;
+    private final @Nullable SetUser administrator;
+
+    /**
+     * @param image as it is when the node starts
+     * @throws IllegalArgumentException if admin.file is needed, and unusable
+     */
+    public InitialSecurity(NetworkConfig network, MetadataImage image) {
+        // An open listener, or a topic, is the sign of a cluster that has clients without rules.
+        this.isBornSecure = network.security().isOn()
+                && network.listeners().stream().allMatch(ListenerConfig::mustLogIn)
+                && !image.security().isDecided()
+                && image.topics().byId().isEmpty();
+        Path file = network.security().adminFile();
+        boolean hasUsers = !image.security().users().isEmpty();
+        if (file != null && hasUsers) {
+            LOG.info("admin.file {} is ignored: the cluster has users", file);
+        }
+        this.administrator = file == null || hasUsers ? null : administrator(file);
+    }
+
+    private static SetUser administrator(Path file) {
+        String[] parts = SecretFile.firstLine(file).split(":", 2);
+        if (parts.length < 2 || parts[1].isEmpty()) {
+            throw new IllegalArgumentException("the first line of " + file + " is not NAME:PASSWORD");
+        }
+        SetUser user =
+                new SetUser(parts[0].strip(), Optional.of(true), Passwords.verifiers(parts[1]), Set.of(), true, false);
+        SecurityCommands.problem(user).ifPresent(problem -> {
+            throw new IllegalArgumentException(problem.message() + ": " + problem.hint());
+        });
+        return user;
+    }
+
+    public boolean isBornSecure() {
+        return isBornSecure;
+    }
+
+    /** What is still to be asked for. Other nodes ask for the same. */
+    public Optional<CommandBody.OfSecurity> next(SecurityImage now) {
+        if (isBornSecure && !now.isDecided()) {
+            return Optional.of(new SetAccessMode(AccessMode.ENFORCE, Secrets.draw(), true));
+        }
+        return now.users().isEmpty() ? Optional.ofNullable(administrator) : Optional.empty();
+    }
+}

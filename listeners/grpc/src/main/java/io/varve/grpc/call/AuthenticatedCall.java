@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.grpc.call;
+
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall.Listener;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.varve.grpc.call.MethodAuthorizations.Need;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
+import io.varve.transport.ProduceBatch;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * A call of somebody who was let in. It ends behind its handler's back when a request asks for too much, when the login is void, or when
+ * the handler throws: from then on what the handler sends is dropped, and it hears that the call was cancelled. <i>Thread-safe.</i>
+ */
+final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+
+    private final ObservedCall<Q, A> observed;
+    private final Need need;
+    private final CallContext context;
+    private final LongAdder unchecked;
+    private boolean closed; // guarded by this
+    private volatile boolean aborted;
+
+    AuthenticatedCall(ObservedCall<Q, A> observed, Need need, CallContext context, LongAdder unchecked) {
+        super(observed);
+        this.observed = observed;
+        this.need = need;
+        this.context = context;
+        this.unchecked = unchecked;
+    }
+
+    /** Returns what ends the watch. A single call is let finish: it may be the one that changes the password. */
+    Runnable watch() {
+        return getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY
+                ? () -> {}
+                : context.peek()
+                        .watch(why -> abort(ErrorReasons.toStatus(ErrorReasons.error(
+                                ErrorReason.ERROR_REASON_LOGIN_EXPIRED,
+                                why,
+                                "log in again",
+                                Outcome.OUTCOME_INDETERMINATE,
+                                Map.of()))));
+    }
+
+    private synchronized void abort(StatusRuntimeException why) {
+        if (!closed) {
+            aborted = true;
+            Replies.close(this, why);
+        }
+    }
+
+    @Override
+    public synchronized void sendHeaders(Metadata headers) {
+        if (!closed) {
+            super.sendHeaders(headers);
+        }
+    }
+
+    @Override
+    public synchronized void sendMessage(A message) {
+        if (!closed && need.isLeftToHandler() && !context.isTaken()) {
+            unchecked.increment();
+            abort(Replies.status(new IllegalStateException(
+                    getMethodDescriptor().getFullMethodName() + " answers without a look at who asks")));
+        }
+        if (!closed) {
+            super.sendMessage(message);
+        }
+    }
+
+    @Override
+    public synchronized void close(Status status, Metadata trailers) {
+        if (!closed) {
+            closed = true;
+            super.close(status, trailers);
+        }
+    }
+
+    Listener<Q> guarding(Listener<Q> handler) {
+        return new Guard(handler);
+    }
+
+    private final class Guard extends SimpleForwardingServerCallListener<Q> {
+
+        Guard(Listener<Q> handler) {
+            super(handler);
+        }
+
+        @Override
+        public void onMessage(Q message) {
+            observed.received(message);
+            if (!aborted) {
+                run(() -> {
+                    need.checkRequest(message, context.peek());
+                    super.onMessage(message);
+                });
+            } else if (message instanceof ProduceBatch batch) {
+                batch.release();
+            }
+        }
+
+        @Override
+        public void onHalfClose() {
+            if (!aborted) {
+                run(super::onHalfClose);
+            }
+        }
+
+        @Override
+        public void onReady() {
+            if (!aborted) {
+                run(super::onReady);
+            }
+        }
+
+        @Override
+        public void onCancel() {
+            observed.end(Status.CANCELLED);
+            super.onCancel();
+        }
+
+        @Override
+        public void onComplete() {
+            if (aborted) {
+                super.onCancel();
+            } else {
+                super.onComplete();
+            }
+        }
+
+        private void run(Runnable handler) {
+            try {
+                handler.run();
+            } catch (RuntimeException e) {
+                abort(Replies.status(e));
+            }
+        }
+    }
+}

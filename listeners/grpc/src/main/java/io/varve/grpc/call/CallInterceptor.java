@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.grpc.call;
+
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Deadline;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCall.Listener;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.internal.ThreadExecutorMap;
+import io.varve.broker.listener.CallObserver;
+import io.varve.broker.listener.ListenerPolicy;
+import io.varve.broker.security.Authentication;
+import io.varve.broker.security.Caller;
+import io.varve.broker.security.Origin;
+import io.varve.grpc.call.MethodAuthorizations.Need;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Every public call passes here: it is found out who calls, the call gets its {@link CallContext}, is checked against what its method
+ * declares, and an exception that escapes its handler becomes an error with an id that is in the log. <i>Thread-safe.</i>
+ */
+public final class CallInterceptor implements ServerInterceptor {
+
+    private static final Metadata.Key<String> CLIENT_ID =
+            Metadata.Key.of("x-client-id", Metadata.ASCII_STRING_MARSHALLER);
+
+    public static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+    private final ListenerPolicy listener;
+    private final Authentication authentication;
+    private final LongAdder unchecked;
+    private final MethodAuthorizations authorizations;
+    private final CallObserver observer;
+
+    /** Throws IllegalStateException if a method of these services declares no authorization. */
+    public CallInterceptor(
+            ListenerPolicy listener,
+            Authentication authentication,
+            LongAdder unchecked,
+            List<ServerServiceDefinition> services,
+            CallObserver observer) {
+        this.observer = observer;
+        this.listener = listener;
+        this.authentication = authentication;
+        this.unchecked = unchecked;
+        this.authorizations = new MethodAuthorizations(services.stream()
+                .map(ServerServiceDefinition::getServiceDescriptor)
+                .toList());
+    }
+
+    @Override
+    public <ReqT, RespT> Listener<ReqT> interceptCall(
+            ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+        Optional<Need> need = authorizations.of(call.getMethodDescriptor().getFullMethodName());
+        if (need.isEmpty()) {
+            call.close(Status.UNIMPLEMENTED.withDescription("no method of this name"), new Metadata());
+            return new Listener<>() {};
+        }
+        InetAddress from = address(call);
+        boolean isLocal = from.isLoopbackAddress()
+                || (call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR) instanceof InetSocketAddress here
+                        && from.equals(here.getAddress()));
+        CompletableFuture<Caller> principal = need.get().isOpen()
+                ? CompletableFuture.completedFuture(authentication.anonymous(origin(call)))
+                : authentication.byHeader(
+                        headers.get(AUTHORIZATION),
+                        new Authentication.HttpConnection(
+                                origin(call),
+                                isLocal,
+                                call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION),
+                                listener.requiresLogin()));
+        Context context = Context.current();
+        if (principal.isDone()) {
+            return begin(call, headers, next, context, need.get(), principal);
+        }
+        // Streams live on the event loop that they have come in on.
+        EventExecutor loop = ThreadExecutorMap.currentExecutor();
+        DeferredListener<ReqT> late = new DeferredListener<>();
+        Runnable start = () -> late.begin(() -> begin(call, headers, next, context, need.get(), principal));
+        var unused = loop == null
+                ? principal.whenComplete((who, failure) -> start.run())
+                : principal.whenCompleteAsync((who, failure) -> start.run(), loop);
+        return late;
+    }
+
+    /** @param principal known by now, or why not */
+    private <ReqT, RespT> Listener<ReqT> begin(
+            ServerCall<ReqT, RespT> call,
+            Metadata headers,
+            ServerCallHandler<ReqT, RespT> next,
+            Context context,
+            Need need,
+            CompletableFuture<Caller> principal) {
+        Caller rights;
+        Runnable uncount;
+        try {
+            Deadline deadline = context.getDeadline();
+            rights = principal
+                    .join()
+                    .during(
+                            String.valueOf(call.getMethodDescriptor().getBareMethodName()),
+                            Objects.requireNonNullElse(headers.get(CLIENT_ID), ""),
+                            deadline == null
+                                    ? Caller.DEFAULT_TIMEOUT
+                                    : Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS)));
+            need.checkCall(rights);
+            uncount = rights.openCall();
+        } catch (RuntimeException refusal) {
+            Replies.close(call, Replies.status(refusal));
+            return new Listener<>() {};
+        }
+        CallContext request = new CallContext(rights);
+        AuthenticatedCall<ReqT, RespT> admitted =
+                new AuthenticatedCall<>(new ObservedCall<>(call, observer), need, request, unchecked);
+        // The context ends with the call, however that ends.
+        Runnable unwatch = admitted.watch();
+        context.addListener(
+                ended -> {
+                    uncount.run();
+                    unwatch.run();
+                },
+                Runnable::run);
+        return admitted.guarding(
+                Contexts.interceptCall(context.withValue(CallContext.KEY, request), admitted, headers, next));
+    }
+
+    private Origin origin(ServerCall<?, ?> call) {
+        return new Origin(listener.name(), address(call));
+    }
+
+    /** Of a transport without addresses, as tests have it: the machine itself. */
+    private static InetAddress address(ServerCall<?, ?> call) {
+        return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress from
+                ? from.getAddress()
+                : InetAddress.getLoopbackAddress();
+    }
+}
