@@ -36,8 +36,23 @@ class ArchitectureTest {
             Map.entry("storage", List.of("record")),
             Map.entry("replication", List.of("loop", "record", "storage", "transport")),
             Map.entry("metadata", List.of("loop", "proto")),
-            Map.entry("group", List.of("loop", "proto", "record")),
-            Map.entry("kafka", List.of("proto", "transport", "storage", "replication", "metadata", "group")),
+            Map.entry("coordinator", List.of("loop", "proto", "record")),
+            Map.entry("group", List.of("loop", "proto", "record", "coordinator")),
+            Map.entry(
+                    "broker",
+                    List.of(
+                            "loop",
+                            "proto",
+                            "record",
+                            "transport",
+                            "storage",
+                            "replication",
+                            "metadata",
+                            "coordinator",
+                            "group")),
+            Map.entry(
+                    "kafka",
+                    List.of("proto", "transport", "storage", "replication", "metadata", "coordinator", "group")),
             Map.entry("client", List.of("proto", "record", "transport")),
             Map.entry(
                     "node",
@@ -49,7 +64,9 @@ class ArchitectureTest {
                             "storage",
                             "replication",
                             "metadata",
+                            "coordinator",
                             "group",
+                            "broker",
                             "kafka")),
             Map.entry(
                     "simulation",
@@ -60,7 +77,9 @@ class ArchitectureTest {
                             "storage",
                             "replication",
                             "metadata",
+                            "coordinator",
                             "group",
+                            "broker",
                             "client",
                             "node")),
             Map.entry("testkit", List.of("record", "client")),
@@ -131,7 +150,7 @@ class ArchitectureTest {
                 "io.varve.metadata.controller..",
                 "io.varve.metadata.broker..",
                 "io.varve.metadata.stream..",
-                "io.varve.group.core..",
+                "io.varve.coordinator.core..",
                 PRODUCER_CORE,
                 MEMBER_CORE
             })

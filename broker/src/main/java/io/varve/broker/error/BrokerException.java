@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.error;
 
-import io.varve.group.core.GroupException;
+import io.varve.coordinator.core.CoordinatorException;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.image.MetadataError;
 import io.varve.proto.ErrorReasons;
@@ -48,7 +48,7 @@ public final class BrokerException extends RuntimeException {
         if (cause instanceof BrokerException known) {
             return known.error();
         }
-        if (cause instanceof GroupException known) {
+        if (cause instanceof CoordinatorException known) {
             return known.error();
         }
         if (cause instanceof MetadataRejection rejection) {

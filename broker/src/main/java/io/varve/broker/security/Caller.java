@@ -2,6 +2,7 @@
 package io.varve.broker.security;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.group.GroupClient;
 import io.varve.metadata.access.Asker;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
@@ -127,8 +128,8 @@ public final class Caller {
         return control == null ? () -> {} : control.calls().count(who.principal());
     }
 
-    public io.varve.group.Caller asGroupClient() {
-        return new io.varve.group.Caller(clientId, origin.address(), who.principal(), this::readsByPattern);
+    public GroupClient asGroupClient() {
+        return new GroupClient(clientId, origin.address(), who.principal(), this::readsByPattern);
     }
 
     /** Whether the client has this permission. Denials and changes are audited. */

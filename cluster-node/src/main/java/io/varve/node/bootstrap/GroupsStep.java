@@ -2,17 +2,18 @@
 package io.varve.node.bootstrap;
 
 import io.netty.buffer.PooledByteBufAllocator;
+import io.varve.broker.coordinator.InternalTopic;
+import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.coordinator.PartitionCoordinatorLog;
 import io.varve.group.GroupCoordinator;
+import io.varve.group.GroupSettings;
 import io.varve.loop.LoopThread;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.node.data.LeaderCalls;
 import io.varve.node.data.PartitionLookup;
-import io.varve.node.groups.Coordinators;
 import io.varve.node.groups.GroupForwardGrpcService;
 import io.varve.node.groups.GroupGrpcService;
 import io.varve.node.groups.GroupWatch;
-import io.varve.node.groups.LedGroups;
-import io.varve.node.groups.OffsetsTopic;
-import io.varve.node.groups.PartitionGroupLog;
 import io.varve.proto.v1.GroupDescription;
 import java.time.Duration;
 import java.util.List;
@@ -28,14 +29,11 @@ final class GroupsStep implements NodeStep {
     private static final Logger LOG = LoggerFactory.getLogger(GroupsStep.class);
     private static final Duration LOOK = Duration.ofSeconds(10);
 
-    /** What is read ahead while groups are loaded. */
-    private static final int WINDOW_BYTES = 4 << 20;
-
     private final Foundation base;
     private volatile @Nullable GroupWatch watch; // volatile: set at the start, read by scrapes
     private @Nullable GroupCoordinator coordinator;
-    private @Nullable LedGroups led;
-    private @Nullable OffsetsTopic topic;
+    private @Nullable InternalTopic led;
+    private @Nullable InternalTopicCreator topic;
 
     GroupsStep(Foundation base) {
         this.base = base;
@@ -51,11 +49,15 @@ final class GroupsStep implements NodeStep {
         GroupCoordinator started = new GroupCoordinator(
                 base.config().groups(), LoopThread.factory(), (doing, cause) -> LOG.error("{} failed", doing, cause));
         coordinator = started;
-        led = new LedGroups(
-                started,
+        led = new InternalTopic(
+                started.runtime(),
+                base.config().identity().id(),
                 base.metadata().source()::image,
-                partition -> new PartitionGroupLog(
-                        partition, PooledByteBufAllocator.DEFAULT, System::nanoTime, WINDOW_BYTES));
+                partition -> new PartitionCoordinatorLog(
+                        partition,
+                        PooledByteBufAllocator.DEFAULT,
+                        System::nanoTime,
+                        PartitionCoordinatorLog.WINDOW_BYTES));
     }
 
     GroupCoordinator coordinator() {
@@ -63,15 +65,16 @@ final class GroupsStep implements NodeStep {
     }
 
     /** What partitions tell when they begin or cease to lead. */
-    LedGroups led() {
+    InternalTopic led() {
         return Objects.requireNonNull(led);
     }
 
     /** The public service; the one for other nodes is added to their port. */
     GroupGrpcService service(PartitionLookup lookup, LeaderCalls others) {
-        Coordinators coordinators =
-                new Coordinators(base.config().identity().id(), base.metadata().source()::image);
-        OffsetsTopic made = new OffsetsTopic(
+        InternalTopic coordinators = led();
+        InternalTopicCreator made = new InternalTopicCreator(
+                GroupSettings.TOPIC,
+                FeatureRange.GROUPS,
                 base.metadata().source()::image,
                 base.controller().controller(),
                 base.config().quorum().voters().size(),

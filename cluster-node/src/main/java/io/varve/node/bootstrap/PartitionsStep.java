@@ -2,12 +2,12 @@
 package io.varve.node.bootstrap;
 
 import io.netty.buffer.PooledByteBufAllocator;
+import io.varve.broker.coordinator.InternalTopic;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.ResignLeadership;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.broker.BrokerSession;
 import io.varve.node.control.ReplicaGrpcService;
-import io.varve.node.groups.LedGroups;
 import io.varve.node.partition.DamagedReplicas;
 import io.varve.node.partition.NodePartitions;
 import io.varve.node.partition.ReplicaReports;
@@ -116,7 +116,7 @@ final class PartitionsStep implements NodeStep {
         push.carry(made);
         base.broker().onIsolated(isolated -> {
             base.threads().loops().isolated(isolated);
-            groups.coordinator().onIsolated(isolated);
+            groups.coordinator().runtime().onIsolated(isolated);
         });
         var reports = new ReplicaReports(
                 base.data().directory(),
@@ -163,7 +163,7 @@ final class PartitionsStep implements NodeStep {
     }
 
     /** What partitions tell, each to whom it concerns. */
-    private record News(PartitionEvents failures, LedGroups groups) implements PartitionEvents {
+    private record News(PartitionEvents failures, InternalTopic groups) implements PartitionEvents {
         @Override
         public void onResigned(Partition partition, Resignation resignation) {
             failures.onResigned(partition, resignation);

@@ -3,7 +3,9 @@ package io.varve.node.groups;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
-import io.varve.group.Caller;
+import io.varve.broker.coordinator.InternalTopic;
+import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.group.GroupClient;
 import io.varve.group.GroupSettings;
 import io.varve.node.data.LeaderCalls;
 import io.varve.proto.ErrorReasons;
@@ -47,12 +49,12 @@ import org.jspecify.annotations.Nullable;
 final class GroupCalls {
     private static final long PATIENCE_SECONDS = 5;
 
-    private final Coordinators coordinators;
-    private final OffsetsTopic topic;
+    private final InternalTopic coordinators;
+    private final InternalTopicCreator topic;
     private final LocalGroups here;
     private final LeaderCalls others;
 
-    GroupCalls(Coordinators coordinators, OffsetsTopic topic, LocalGroups here, LeaderCalls others) {
+    GroupCalls(InternalTopic coordinators, InternalTopicCreator topic, LocalGroups here, LeaderCalls others) {
         this.coordinators = coordinators;
         this.topic = topic;
         this.here = here;
@@ -64,7 +66,7 @@ final class GroupCalls {
      *
      * @param forward whether another node may be asked
      */
-    record Asker(Caller caller, @Nullable Deadline deadline, boolean forward) {
+    record Asker(GroupClient caller, @Nullable Deadline deadline, boolean forward) {
         Asker forward(boolean allowed) {
             return new Asker(caller, deadline, forward && allowed);
         }
@@ -134,8 +136,8 @@ final class GroupCalls {
             Supplier<CompletableFuture<R>> local,
             ForwardGroupCallRequest.Builder forwarded,
             Function<ForwardGroupCallResponse, R> answer) {
-        return topic.ready().thenCompose(there -> {
-            int leader = coordinators.of(group);
+        return here.told(topic.ready(), group).thenCompose(there -> {
+            int leader = coordinators.coordinatorOf(group);
             if (leader == coordinators.self()) {
                 return local.get();
             }
@@ -160,7 +162,7 @@ final class GroupCalls {
     // ---- many groups
 
     CompletableFuture<ListGroupsResponse> list(Asker asker, ListGroupsRequest request) {
-        if (!topic.isThere()) {
+        if (!topic.exists()) {
             return CompletableFuture.completedFuture(ListGroupsResponse.getDefaultInstance());
         }
         List<CompletableFuture<ListGroupsResponse>> parts = new ArrayList<>();
@@ -168,7 +170,7 @@ final class GroupCalls {
             if (node == coordinators.self()) {
                 parts.add(here.list(request));
             } else if (node == 0) {
-                parts.add(CompletableFuture.completedFuture(missing(OffsetsTopic.notAvailable(
+                parts.add(CompletableFuture.completedFuture(missing(InternalTopic.notAvailable(
                         "some groups have no coordinator at this moment", "varve cluster health says why"))));
             } else if (asker.forward(!request.hasAllowForward() || request.getAllowForward())
                     .forward()) {
@@ -252,7 +254,7 @@ final class GroupCalls {
         Map<Integer, List<String>> byNode = new HashMap<>();
         groups.stream()
                 .distinct()
-                .forEach(group -> byNode.computeIfAbsent(coordinators.of(group), node -> new ArrayList<>())
+                .forEach(group -> byNode.computeIfAbsent(coordinators.coordinatorOf(group), node -> new ArrayList<>())
                         .add(group));
         List<CompletableFuture<Map<String, R>>> parts = new ArrayList<>();
         byNode.forEach((node, part) -> {
@@ -262,7 +264,7 @@ final class GroupCalls {
             } else if (node == 0 || !asker.forward()) {
                 results = CompletableFuture.completedFuture(part.stream()
                         .map(group -> failed.apply(
-                                group, topic.isThere() ? coordinators.notHere(group, node) : unknown(group)))
+                                group, topic.exists() ? coordinators.notHere(group, node) : unknown(group)))
                         .toList());
             } else {
                 results = others.group(node, forwarded.apply(part).build(), asker.patience())

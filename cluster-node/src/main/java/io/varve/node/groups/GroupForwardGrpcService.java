@@ -2,9 +2,10 @@
 package io.varve.node.groups;
 
 import io.grpc.stub.StreamObserver;
+import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Origin;
-import io.varve.group.Caller;
+import io.varve.group.GroupClient;
 import io.varve.group.GroupCoordinator;
 import io.varve.grpc.call.Replies;
 import io.varve.node.peer.PeerListener;
@@ -26,7 +27,7 @@ public final class GroupForwardGrpcService extends GroupForwardServiceGrpc.Group
 
     /** @param answers end the calls: the port between nodes has threads that must not wait */
     public GroupForwardGrpcService(
-            GroupCoordinator coordinator, Coordinators coordinators, Authentication authentication, Executor answers) {
+            GroupCoordinator coordinator, InternalTopic coordinators, Authentication authentication, Executor answers) {
         this.authentication = authentication;
         this.here = new LocalGroups(coordinator, coordinators);
         this.answers = answers;
@@ -39,7 +40,7 @@ public final class GroupForwardGrpcService extends GroupForwardServiceGrpc.Group
 
     private CompletableFuture<ForwardGroupCallResponse> answer(ForwardGroupCallRequest request) {
         ForwardGroupCallResponse.Builder response = ForwardGroupCallResponse.newBuilder();
-        Caller caller = caller(request);
+        GroupClient caller = caller(request);
         return (switch (request.getRequestCase()) {
                     case HEARTBEAT ->
                         here.heartbeat(caller, request.getHeartbeat()).thenApply(response::setHeartbeat);
@@ -65,7 +66,7 @@ public final class GroupForwardGrpcService extends GroupForwardServiceGrpc.Group
     }
 
     /** Their call was judged where it arrived; which topics a pattern means for them is decided here. */
-    private Caller caller(ForwardGroupCallRequest request) {
+    private GroupClient caller(ForwardGroupCallRequest request) {
         return authentication
                 .forwarded(request.getPrincipal(), new Origin(PeerListener.ENDPOINT, address(request)))
                 .during("", request.getClientId(), io.varve.broker.security.Caller.DEFAULT_TIMEOUT)

@@ -5,7 +5,10 @@ import io.grpc.Deadline;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoopGroup;
+import io.varve.broker.coordinator.InternalTopic;
+import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.security.Caller;
+import io.varve.group.GroupClient;
 import io.varve.group.GroupCoordinator;
 import io.varve.grpc.call.CallContext;
 import io.varve.grpc.call.Replies;
@@ -59,8 +62,8 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
      */
     public GroupGrpcService(
             GroupCoordinator coordinator,
-            Coordinators coordinators,
-            OffsetsTopic topic,
+            InternalTopic coordinators,
+            InternalTopicCreator topic,
             PartitionLookup lookup,
             LeaderCalls others,
             EventLoopGroup workers,
@@ -81,7 +84,7 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
         return watch;
     }
 
-    private static io.varve.group.Caller caller() {
+    private static GroupClient caller() {
 
         return CallContext.caller().asGroupClient();
     }

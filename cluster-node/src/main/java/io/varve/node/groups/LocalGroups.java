@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.groups;
 
-import io.varve.group.Caller;
+import io.varve.broker.coordinator.InternalTopic;
+import io.varve.coordinator.core.CoordinatorException;
+import io.varve.group.GroupClient;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
-import io.varve.group.core.GroupException;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
@@ -45,18 +46,18 @@ final class LocalGroups {
             Comparator.comparing(PartitionName::getTopic).thenComparing(PartitionName::getPartition);
 
     private final GroupCoordinator coordinator;
-    private final Coordinators coordinators;
+    private final InternalTopic coordinators;
 
-    LocalGroups(GroupCoordinator coordinator, Coordinators coordinators) {
+    LocalGroups(GroupCoordinator coordinator, InternalTopic coordinators) {
         this.coordinator = coordinator;
         this.coordinators = coordinators;
     }
 
-    CompletableFuture<HeartbeatResponse> heartbeat(Caller caller, HeartbeatRequest request) {
+    CompletableFuture<HeartbeatResponse> heartbeat(GroupClient caller, HeartbeatRequest request) {
         return told(coordinator.heartbeat(caller, request), request.getGroup());
     }
 
-    CompletableFuture<CommitOffsetsResponse> commit(Caller caller, CommitOffsetsRequest request) {
+    CompletableFuture<CommitOffsetsResponse> commit(GroupClient caller, CommitOffsetsRequest request) {
         return told(coordinator.commit(caller, request), request.getGroup());
     }
 
@@ -89,7 +90,7 @@ final class LocalGroups {
                 .build();
     }
 
-    CompletableFuture<DeleteOffsetsResponse> deleteOffsets(Caller caller, DeleteOffsetsRequest request) {
+    CompletableFuture<DeleteOffsetsResponse> deleteOffsets(GroupClient caller, DeleteOffsetsRequest request) {
         return told(
                 coordinator
                         .deletePositions(caller, request.getGroup(), request.getPartitionsList())
@@ -99,7 +100,7 @@ final class LocalGroups {
                 request.getGroup());
     }
 
-    CompletableFuture<RemoveMembersResponse> removeMembers(Caller caller, RemoveMembersRequest request) {
+    CompletableFuture<RemoveMembersResponse> removeMembers(GroupClient caller, RemoveMembersRequest request) {
         return told(
                 coordinator
                         .removeMembers(caller, request.getGroup(), request.getMembersList())
@@ -178,7 +179,7 @@ final class LocalGroups {
         return all.values().stream().map(GroupOffset.Builder::build).toList();
     }
 
-    CompletableFuture<DeleteGroupsResponse> delete(Caller caller, DeleteGroupsRequest request) {
+    CompletableFuture<DeleteGroupsResponse> delete(GroupClient caller, DeleteGroupsRequest request) {
         return all(request.getGroupsList().stream()
                         .map(group -> coordinator.delete(caller, group).handle((done, failure) -> {
                             DeleteGroupResult.Builder result =
@@ -197,7 +198,7 @@ final class LocalGroups {
                 .thenApply(done -> parts.stream().map(CompletableFuture::join).toList());
     }
 
-    private <T> CompletableFuture<T> told(CompletableFuture<T> answer, String group) {
+    <T> CompletableFuture<T> told(CompletableFuture<T> answer, String group) {
         return answer.exceptionally(failure -> {
             throw ErrorReasons.toStatus(error(failure, group));
         });
@@ -206,7 +207,7 @@ final class LocalGroups {
     private Error error(Throwable failure, String group) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-        return cause instanceof GroupException known
+        return cause instanceof CoordinatorException known
                 ? coordinators.withCoordinator(known.error(), group)
                 : ErrorReasons.fromThrowable(cause)
                         .orElseGet(() -> ErrorReasons.error(

@@ -3,7 +3,7 @@ package io.varve.node.groups;
 
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoopGroup;
-import io.varve.group.Caller;
+import io.varve.group.GroupClient;
 import io.varve.group.GroupCoordinator;
 import io.varve.grpc.call.StreamMailbox;
 import io.varve.proto.ErrorReasons;
@@ -30,7 +30,7 @@ final class MemberStream implements StreamObserver<SessionRequest> {
 
     private final GroupCoordinator coordinator;
     private final GroupCalls calls;
-    private final Caller caller;
+    private final GroupClient caller;
     private final StreamObserver<SessionResponse> client;
     private final StreamMailbox<Said> mailbox;
     private final EndOfStream onEnd;
@@ -41,7 +41,7 @@ final class MemberStream implements StreamObserver<SessionRequest> {
     MemberStream(
             GroupCoordinator coordinator,
             GroupCalls calls,
-            Caller caller,
+            GroupClient caller,
             StreamObserver<SessionResponse> client,
             EventLoopGroup workers,
             EndOfStream onEnd) {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group;
 
-import io.varve.group.core.Done;
-import io.varve.group.core.GroupException;
-import io.varve.group.core.Reply;
-import io.varve.group.core.Step;
-import io.varve.group.core.TopicsView;
+import io.varve.coordinator.Coordinator;
+import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.Done;
+import io.varve.coordinator.core.Step;
 import io.varve.group.machine.KafkaGroups;
+import io.varve.group.machine.KafkaMachines;
 import io.varve.loop.Loop;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
@@ -20,15 +20,14 @@ import io.varve.proto.v1.PartitionName;
 import io.varve.proto.v1.RemoveMemberResult;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The groups that this node looks after: those whose partition of the internal topic it leads. Every method returns at once. Futures fail with a
- * {@link GroupException}, and complete on the groups' own loop: whoever waits there goes on elsewhere. *Thread-safe.*
+ * The consumer groups that this node coordinates: those whose partition of the internal topic it leads. No method blocks. Futures fail with a
+ * {@link CoordinatorException} and complete on the coordinator's loop, so their dependents must not block. *Thread-safe.*
  */
 public final class GroupCoordinator implements AutoCloseable {
     /** The topic that keeps them. */
@@ -42,79 +41,41 @@ public final class GroupCoordinator implements AutoCloseable {
         void close();
     }
 
-    private static final long NEVER = Long.MAX_VALUE;
+    private final Coordinator<KafkaGroups> runtime;
+    private final MemberSessions sessions; // confined to the loop
 
-    private final Groups groups; // confined to the loop
-    private final Loop loop;
-    private long alarmMillis = NEVER; // confined to the loop: when it is to wake up
-
-    /** @param onFailure hears what was done when something threw that never should; the groups go on as far as they can */
+    /** @param onFailure receives unexpected exceptions, with a description of the failed activity */
     public GroupCoordinator(GroupSettings settings, Loop.Factory loops, BiConsumer<String, Throwable> onFailure) {
-        this.groups = new Groups(settings, this::post, onFailure);
-        this.loop = loops.open("group-loop", this::endOfTurn);
+        KafkaMachines machines = new KafkaMachines(settings, group -> sessions().groupChanged(group));
+        this.runtime = new Coordinator<>(
+                GroupSettings.TOPIC,
+                machines::machine,
+                loops,
+                () -> sessions().endOfTurn(),
+                error -> sessions().endAll(error),
+                onFailure);
+        this.sessions = new MemberSessions(settings, runtime);
     }
 
-    // ---- the loop
-
-    private void post(Runnable event) {
-        loop.post(() -> {
-            groups.now(steadyMillis(), loop.nowMillis());
-            event.run();
-        });
+    private MemberSessions sessions() {
+        return sessions;
     }
 
-    private void endOfTurn() {
-        try {
-            groups.endOfTurn();
-        } finally { // whatever was thrown, alarms go on
-            wakeUp(groups.nextAlarmMillis());
-        }
-    }
-
-    /** Has a turn at that time, whose end does what is due. */
-    private void wakeUp(long atMillis) {
-        if (atMillis < alarmMillis) {
-            alarmMillis = atMillis;
-            loop.schedule(TimeUnit.MILLISECONDS.toNanos(Math.max(1, atMillis - steadyMillis())), () -> {
-                groups.now(steadyMillis(), loop.nowMillis());
-                if (alarmMillis == atMillis) {
-                    alarmMillis = NEVER;
-                }
-            });
-        }
-    }
-
-    private long steadyMillis() {
-        return TimeUnit.NANOSECONDS.toMillis(loop.nowNanos());
-    }
-
-    // ---- what the node says
-
-    /** This node leads a partition of the internal topic. Known to be current are the topics that were told last. */
-    public void onLeading(int partition, int epoch, GroupLog log) {
-        post(() -> groups.lead(partition, epoch, log));
-    }
-
-    public void onLeadingEnded(int partition, int epoch) {
-        post(() -> groups.follow(partition, epoch));
-    }
-
-    public void topicsChanged(TopicsView topics) {
-        post(() -> groups.topics(topics));
-    }
-
-    /** Whether this node hears nothing from the controller: it then answers nobody. */
-    public void onIsolated(boolean isolated) {
-        post(() -> groups.isolated(isolated));
+    /** Returns the runtime, to which the node reports leadership, topics and isolation. */
+    public Coordinator<KafkaGroups> runtime() {
+        return runtime;
     }
 
     // ---- members
 
     /** @param onHeartbeat and {@code onEnd}: called on the groups' own loop */
     public Session open(
-            Caller caller, HeartbeatRequest first, Consumer<HeartbeatResponse> onHeartbeat, Consumer<Error> onEnd) {
+            GroupClient caller,
+            HeartbeatRequest first,
+            Consumer<HeartbeatResponse> onHeartbeat,
+            Consumer<Error> onEnd) {
         OpenSession session = new OpenSession();
-        post(() -> session.open = groups.open(caller, first, new MemberSession.Listener() {
+        runtime.execute(() -> session.open = sessions.open(caller, first, new MemberSession.Listener() {
             @Override
             public void onHeartbeat(HeartbeatResponse response) {
                 onHeartbeat.accept(response);
@@ -134,27 +95,27 @@ public final class GroupCoordinator implements AutoCloseable {
 
         @Override
         public void heartbeat(HeartbeatRequest request) {
-            post(() -> groups.heartbeat(open, request));
+            runtime.execute(() -> sessions.heartbeat(open, request));
         }
 
         @Override
         public void close() {
-            post(() -> groups.close(open));
+            runtime.execute(() -> sessions.close(open));
         }
     }
 
-    public CompletableFuture<HeartbeatResponse> heartbeat(Caller caller, HeartbeatRequest request) {
+    public CompletableFuture<HeartbeatResponse> heartbeat(GroupClient caller, HeartbeatRequest request) {
         return write(request.getGroup(), groups -> groups.heartbeat(caller, request));
     }
 
     public CompletableFuture<List<RemoveMemberResult>> removeMembers(
-            Caller caller, String group, List<String> members) {
+            GroupClient caller, String group, List<String> members) {
         return write(group, groups -> groups.remove(caller, group, members));
     }
 
     // ---- positions
 
-    public CompletableFuture<CommitOffsetsResponse> commit(Caller caller, CommitOffsetsRequest request) {
+    public CompletableFuture<CommitOffsetsResponse> commit(GroupClient caller, CommitOffsetsRequest request) {
         return write(request.getGroup(), groups -> groups.commit(caller, request));
     }
 
@@ -164,7 +125,7 @@ public final class GroupCoordinator implements AutoCloseable {
     }
 
     public CompletableFuture<List<CommittedOffset>> deletePositions(
-            Caller caller, String group, List<PartitionName> partitions) {
+            GroupClient caller, String group, List<PartitionName> partitions) {
         return write(group, groups -> groups.deletePositions(caller, group, partitions));
     }
 
@@ -182,41 +143,22 @@ public final class GroupCoordinator implements AutoCloseable {
                 (groups, offset) -> groups.describe(group, offset).build());
     }
 
-    public CompletableFuture<Done> delete(Caller caller, String group) {
+    public CompletableFuture<Done> delete(GroupClient caller, String group) {
         return write(group, groups -> groups.delete(caller, group));
     }
 
     /** Any change of a group; answered when it is stored. */
     public <A> CompletableFuture<A> write(String group, Function<KafkaGroups, Step<A>> operation) {
-        Answer<A> answer = new Answer<>();
-        post(() -> groups.write(GroupSettings.partitionOf(group), operation, answer));
-        return answer.future;
+        return runtime.write(GroupSettings.partitionOf(group), operation);
     }
 
     /** Looks at the groups of one partition of the internal topic, as of the offset that the operation gets. */
     public <A> CompletableFuture<A> read(int partition, BiFunction<KafkaGroups, Long, A> operation) {
-        Answer<A> answer = new Answer<>();
-        post(() -> groups.read(partition, operation, answer));
-        return answer.future;
+        return runtime.read(partition, operation);
     }
 
-    private static final class Answer<A> implements Reply<A> {
-        private final CompletableFuture<A> future = new CompletableFuture<>();
-
-        @Override
-        public void answered(A answer) {
-            future.complete(answer);
-        }
-
-        @Override
-        public void failed(Error error) {
-            future.completeExceptionally(new GroupException(error));
-        }
-    }
-
-    /** What waits for its log is not answered: the calls it belongs to are ended with their connections. */
     @Override
     public void close() {
-        loop.close();
+        runtime.close();
     }
 }

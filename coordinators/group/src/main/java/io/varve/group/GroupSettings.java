@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group;
 
+import io.varve.coordinator.CoordinatorTopic;
 import java.time.Duration;
 
 /**
@@ -21,12 +22,13 @@ public record GroupSettings(
     /** Of the internal topic; never changed, since a group's partition is computed from it. */
     public static final int PARTITIONS = 16;
 
+    public static final CoordinatorTopic TOPIC = new CoordinatorTopic(GroupCoordinator.TOPIC, PARTITIONS, "group");
+
     public static final GroupSettings DEFAULT = new GroupSettings(
             Duration.ofSeconds(15), Duration.ofSeconds(1), Duration.ofDays(7), Duration.ofMinutes(10), 10_000);
 
-    /** Of the internal topic, whose log this group's records are in; as Kafka computes it. */
+    /** Returns the partition of the internal topic that stores this group. */
     public static int partitionOf(String group) {
-        int hash = group.hashCode();
-        return (hash == Integer.MIN_VALUE ? 0 : Math.abs(hash)) % PARTITIONS;
+        return TOPIC.shardOf(group);
     }
 }

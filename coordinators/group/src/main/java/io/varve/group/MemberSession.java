@@ -24,7 +24,7 @@ final class MemberSession {
     /** Heartbeats that a client may have sent without an answer. */
     static final int UNANSWERED_MAX = 16;
 
-    final Caller caller;
+    final GroupClient caller;
     final Listener listener;
     final String group;
     final String member;
@@ -39,7 +39,7 @@ final class MemberSession {
     boolean hasNews; // the group changed since the last heartbeat began
     boolean ended;
 
-    MemberSession(Caller caller, Listener listener, HeartbeatRequest first) {
+    MemberSession(GroupClient caller, Listener listener, HeartbeatRequest first) {
         this.caller = caller;
         this.listener = listener;
         this.group = first.getGroup();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group.machine;
 
-import io.varve.group.Caller;
+import io.varve.group.GroupClient;
 import java.net.InetAddress;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -9,9 +9,9 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 
 /** A caller as Kafka's state machine asks for it. *Immutable.* */
-public record KafkaCaller(Caller caller, ApiKeys key, short version) implements AuthorizableRequestContext {
+public record KafkaCaller(GroupClient caller, ApiKeys key, short version) implements AuthorizableRequestContext {
     /** One who speaks the newest version. */
-    KafkaCaller(Caller caller, ApiKeys key) {
+    KafkaCaller(GroupClient caller, ApiKeys key) {
         this(caller, key, key.latestVersion());
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group.machine;
 
-import io.varve.group.core.Entry;
+import io.varve.coordinator.core.Entry;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.group.GroupCoordinatorRecordSerde;
@@ -35,8 +35,9 @@ final class KafkaEntry implements Entry {
         return value;
     }
 
-    @Override
-    public @Nullable String group() {
+    /** Returns the group whose assignments this record may change, or null. */
+    @Nullable
+    String group() {
         ApiMessage about = record.key();
         if (about instanceof ConsumerGroupCurrentMemberAssignmentKey assigned) {
             return assigned.groupId();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group.machine;
 
-import io.varve.group.core.GroupException;
+import io.varve.coordinator.core.CoordinatorException;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -20,7 +20,7 @@ final class KafkaErrors {
         try {
             return question.get();
         } catch (ApiException e) {
-            throw new GroupException(error(group, Errors.forException(e), String.valueOf(e.getMessage())));
+            throw new CoordinatorException(error(group, Errors.forException(e), String.valueOf(e.getMessage())));
         }
     }
 

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group.machine;
 
-import io.varve.group.Caller;
-import io.varve.group.core.Alarms;
-import io.varve.group.core.Done;
-import io.varve.group.core.Entry;
-import io.varve.group.core.GroupException;
-import io.varve.group.core.StateMachine;
-import io.varve.group.core.Step;
-import io.varve.group.core.TopicsChange;
-import io.varve.group.core.TopicsView;
+import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.Done;
+import io.varve.coordinator.core.Entry;
+import io.varve.coordinator.core.StateMachine;
+import io.varve.coordinator.core.Step;
+import io.varve.coordinator.core.Timers;
+import io.varve.coordinator.core.TopicsChange;
+import io.varve.coordinator.core.TopicsView;
+import io.varve.group.GroupClient;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
 import io.varve.proto.v1.CommittedOffset;
@@ -26,8 +26,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
@@ -54,10 +56,13 @@ import org.slf4j.LoggerFactory;
 /** Kafka's group state machine for one partition of the internal topic. *Not thread-safe.* */
 public final class KafkaGroups implements StateMachine {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaGroups.class);
+    private static final long RETRY_MILLIS = 500;
     private static final long NO_PRODUCER = -1;
     private static final short NO_PRODUCER_EPOCH = -1;
 
     private final String name;
+    private final Timers timers;
+    private final Consumer<String> onGroupChanged;
     private final SnapshotRegistry snapshots = new SnapshotRegistry(new LogContext());
     private final GroupCoordinatorShard groups;
     private final ReadablePatterns patterns = new ReadablePatterns(snapshots);
@@ -67,9 +72,14 @@ public final class KafkaGroups implements StateMachine {
     private KafkaTopics topics = new KafkaTopics(TopicsView.EMPTY);
 
     KafkaGroups(
-            String name, Function<SnapshotRegistry, Function<KafkaTimers, GroupCoordinatorShard>> made, Alarms alarms) {
+            String name,
+            Function<SnapshotRegistry, Function<KafkaTimers, GroupCoordinatorShard>> made,
+            Timers timers,
+            Consumer<String> onGroupChanged) {
+        this.timers = timers;
+        this.onGroupChanged = onGroupChanged;
         this.name = name;
-        this.groups = made.apply(snapshots).apply(new KafkaTimers(alarms, KafkaGroups::step));
+        this.groups = made.apply(snapshots).apply(new KafkaTimers(timers, result -> step(result, Done.DONE)));
     }
 
     GroupCoordinatorShard shard() {
@@ -120,6 +130,7 @@ public final class KafkaGroups implements StateMachine {
     public void begin(TopicsView view) {
         topics = new KafkaTopics(view);
         groups.onLoaded(topics);
+        scheduleOffsetCleanup();
     }
 
     @Override
@@ -144,15 +155,23 @@ public final class KafkaGroups implements StateMachine {
     public void topicsChanged(TopicsChange change) {
         topics = new KafkaTopics(change.now());
         groups.onMetadataUpdate(new KafkaTopics.Delta(change), topics);
+        if (!change.deleted().isEmpty()) {
+            scheduleOffsetCleanup();
+        }
     }
 
-    @Override
-    public Step<Done> forgetPositions(TopicsView view) {
-        List<GroupCoordinatorShard.DeletedTopic> gone = gone(view);
+    /** Uses a timer, so that the cleanup is retried until its records are stored. */
+    private void scheduleOffsetCleanup() {
+        timers.set("offset-cleanup", 0, RETRY_MILLIS, this::deleteOffsetsOfDeletedTopics);
+    }
+
+    /** A topic that was recreated under the same name counts as deleted. */
+    private Step<Done> deleteOffsetsOfDeletedTopics() {
+        List<GroupCoordinatorShard.DeletedTopic> gone = gone(topics.view());
         if (gone.isEmpty()) {
             return Step.of(List.of(), Done.DONE);
         }
-        Step<Done> step = step(groups.onTopicsDeleted(gone));
+        Step<Done> step = step(groups.onTopicsDeleted(gone), Done.DONE);
         return new Step<>(step.entries(), Done.DONE, true, false, committed -> {
             if (committed) {
                 gone.forEach(topic -> read.remove(topic.id()));
@@ -167,17 +186,17 @@ public final class KafkaGroups implements StateMachine {
 
     // ---- members
 
-    public Step<HeartbeatResponse> heartbeat(Caller caller, HeartbeatRequest request) {
+    public Step<HeartbeatResponse> heartbeat(GroupClient caller, HeartbeatRequest request) {
         var asked = MemberMessages.request(request);
         try {
             var result = KafkaErrors.orRefusal(
                     request.getGroup(),
                     () -> heartbeat(new KafkaCaller(caller, ApiKeys.CONSUMER_GROUP_HEARTBEAT), asked));
             return step(result, MemberMessages.response(result.response(), topics.view()));
-        } catch (GroupException e) {
+        } catch (CoordinatorException e) {
             // A group that never committed anything is forgotten with its last member, who may only have been away.
             throw e.error().getReason() == ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND
-                    ? new GroupException(KafkaErrors.error(request.getGroup(), Errors.UNKNOWN_MEMBER_ID.code()))
+                    ? new CoordinatorException(KafkaErrors.error(request.getGroup(), Errors.UNKNOWN_MEMBER_ID.code()))
                     : e;
         }
     }
@@ -207,7 +226,7 @@ public final class KafkaGroups implements StateMachine {
     }
 
     /** @param members by member id or instance id; none for all */
-    public Step<List<RemoveMemberResult>> remove(Caller caller, String group, List<String> members) {
+    public Step<List<RemoveMemberResult>> remove(GroupClient caller, String group, List<String> members) {
         GroupDescription.Builder now = describe(group, SnapshotRegistry.LATEST_EPOCH);
         List<LeaveGroupRequestData.MemberIdentity> leaving = new ArrayList<>();
         for (String member : members.isEmpty() ? MemberMessages.ids(now) : members) {
@@ -232,7 +251,7 @@ public final class KafkaGroups implements StateMachine {
 
     // ---- positions
 
-    public Step<CommitOffsetsResponse> commit(Caller caller, CommitOffsetsRequest request) {
+    public Step<CommitOffsetsResponse> commit(GroupClient caller, CommitOffsetsRequest request) {
         MemberMessages.checkGroup(request.getGroup());
         OffsetCommitRequestData storable = OffsetMessages.commit(request, topics.view());
         if (storable.topics().isEmpty()) {
@@ -258,7 +277,7 @@ public final class KafkaGroups implements StateMachine {
         Set<String> gone = gone();
         for (CommittedOffset one : all) {
             if (one.getOffset() >= 0 && gone.contains(one.getTopic())) {
-                throw new GroupException(
+                throw new CoordinatorException(
                         ErrorReason.ERROR_REASON_COORDINATOR_LOAD_IN_PROGRESS,
                         "group " + group + ": topic " + one.getTopic()
                                 + " was deleted, and its positions are about to be");
@@ -286,7 +305,8 @@ public final class KafkaGroups implements StateMachine {
     }
 
     /** One result for each partition, in the same order; without an error it has no position any more. */
-    public Step<List<CommittedOffset>> deletePositions(Caller caller, String group, List<PartitionName> partitions) {
+    public Step<List<CommittedOffset>> deletePositions(
+            GroupClient caller, String group, List<PartitionName> partitions) {
         MemberMessages.checkGroup(group);
         var result = KafkaErrors.orRefusal(
                 group,
@@ -331,45 +351,39 @@ public final class KafkaGroups implements StateMachine {
             return GroupDescriptions.description(described);
         }
         DescribeGroupsResponseData.DescribedGroup classic = groups.describeGroups(
-                        new KafkaCaller(Caller.NODE, ApiKeys.DESCRIBE_GROUPS), List.of(group), offset)
+                        new KafkaCaller(GroupClient.NODE, ApiKeys.DESCRIBE_GROUPS), List.of(group), offset)
                 .get(0);
         if (classic.errorCode() != Errors.NONE.code()) {
-            throw new GroupException(KafkaErrors.error(group, classic.errorCode()));
+            throw new CoordinatorException(KafkaErrors.error(group, classic.errorCode()));
         }
         return GroupDescriptions.description(classic);
     }
 
-    public Step<Done> delete(Caller caller, String group) {
+    public Step<Done> delete(GroupClient caller, String group) {
         MemberMessages.checkGroup(group);
         var result = groups.deleteGroups(new KafkaCaller(caller, ApiKeys.DELETE_GROUPS), List.of(group));
         short code = result.response().find(group).errorCode();
         if (code != Errors.NONE.code()) {
-            throw new GroupException(KafkaErrors.error(group, code));
+            throw new CoordinatorException(KafkaErrors.error(group, code));
         }
         return step(result, Done.DONE);
     }
 
     // ---- steps
 
-    private static Step<Done> step(CoordinatorResult<Void, CoordinatorRecord> result) {
-        return step(result, Done.DONE);
-    }
-
-    static <A> Step<A> step(CoordinatorResult<?, CoordinatorRecord> result, A answer) {
+    <A> Step<A> step(CoordinatorResult<?, CoordinatorRecord> result, A answer) {
         CompletableFuture<Void> append = result.appendFuture();
-        return new Step<>(
-                result.records().stream().map(KafkaEntry::new).toList(),
-                answer,
-                result.replayRecords(),
-                result.isAtomic(),
-                append == null
-                        ? Step.Ending.NONE
-                        : committed -> {
-                            if (committed) {
-                                append.complete(null);
-                            } else {
-                                append.completeExceptionally(Errors.COORDINATOR_NOT_AVAILABLE.exception());
-                            }
-                        });
+        List<KafkaEntry> entries =
+                result.records().stream().map(KafkaEntry::new).toList();
+        return new Step<>(entries, answer, result.replayRecords(), result.isAtomic(), committed -> {
+            if (committed) {
+                entries.stream().map(KafkaEntry::group).filter(Objects::nonNull).forEach(onGroupChanged);
+            }
+            if (append != null && committed) {
+                append.complete(null);
+            } else if (append != null) {
+                append.completeExceptionally(Errors.COORDINATOR_NOT_AVAILABLE.exception());
+            }
+        });
     }
 }

@@ -2,12 +2,13 @@
 package io.varve.group.machine;
 
 import com.yammer.metrics.core.MetricsRegistry;
+import io.varve.coordinator.core.Timers;
 import io.varve.group.GroupSettings;
-import io.varve.group.core.Alarms;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.internals.Topic;
@@ -22,12 +23,15 @@ import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 
 /** Makes Kafka's state machines, with the settings that they share. */
 public final class KafkaMachines {
+    private final Consumer<String> onGroupChanged;
     private final GroupCoordinatorConfig config;
     private final GroupConfigManager groupConfigs;
     // Wanted by the state machine, which counts into it; nobody reads it.
     private final GroupCoordinatorMetrics metrics = new GroupCoordinatorMetrics(new MetricsRegistry(), new Metrics());
 
-    public KafkaMachines(GroupSettings settings) {
+    /** @param onGroupChanged receives, on the coordinator's loop, each group whose assignments a committed record may have changed */
+    public KafkaMachines(GroupSettings settings, Consumer<String> onGroupChanged) {
+        this.onGroupChanged = onGroupChanged;
         Map<String, Object> properties = properties(settings);
         AbstractConfig all = new AbstractConfig(
                 Utils.mergeConfigs(List.of(GroupCoordinatorConfig.CONFIG_DEF, ShareGroupConfig.CONFIG_DEF)),
@@ -59,7 +63,7 @@ public final class KafkaMachines {
     }
 
     /** An empty state. */
-    public KafkaGroups machine(int partition, Alarms alarms) {
+    public KafkaGroups machine(int partition, Timers shardTimers) {
         TopicPartition of = new TopicPartition(Topic.GROUP_METADATA_TOPIC_NAME, partition);
         return new KafkaGroups(
                 of.toString(),
@@ -74,6 +78,7 @@ public final class KafkaMachines {
                                         .withTopicPartition(of))
                         .withAuthorizerPlugin(Optional.empty())
                         .build(),
-                alarms);
+                shardTimers,
+                onGroupChanged);
     }
 }

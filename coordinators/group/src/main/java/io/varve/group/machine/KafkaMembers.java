@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group.machine;
 
-import io.varve.group.core.Done;
-import io.varve.group.core.Step;
+import io.varve.coordinator.core.Done;
+import io.varve.coordinator.core.Step;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -30,6 +30,7 @@ public final class KafkaMembers {
     public static Function<KafkaGroups, Step<Done>> join(
             KafkaCaller caller, JoinGroupRequestData request, CompletableFuture<JoinGroupResponseData> answer) {
         return groups -> waiting(
+                groups,
                 () -> groups.shard().classicGroupJoin(caller, request, answer),
                 error -> answer.complete(new JoinGroupResponseData()
                         .setMemberId(request.memberId())
@@ -40,14 +41,17 @@ public final class KafkaMembers {
     public static Function<KafkaGroups, Step<Done>> sync(
             KafkaCaller caller, SyncGroupRequestData request, CompletableFuture<SyncGroupResponseData> answer) {
         return groups -> waiting(
+                groups,
                 () -> groups.shard().classicGroupSync(caller, request, answer),
                 error -> answer.complete(new SyncGroupResponseData().setErrorCode(error.code())));
     }
 
     private static Step<Done> waiting(
-            Supplier<CoordinatorResult<Void, CoordinatorRecord>> operation, Function<Errors, Boolean> refuse) {
+            KafkaGroups groups,
+            Supplier<CoordinatorResult<Void, CoordinatorRecord>> operation,
+            Function<Errors, Boolean> refuse) {
         try {
-            return KafkaGroups.step(operation.get(), Done.DONE);
+            return groups.step(operation.get(), Done.DONE);
         } catch (ApiException e) {
             var unused = refuse.apply(Errors.forException(e));
             return Step.of(List.of(), Done.DONE);
@@ -57,6 +61,7 @@ public final class KafkaMembers {
     public static Function<KafkaGroups, Step<HeartbeatResponseData>> heartbeat(
             KafkaCaller caller, HeartbeatRequestData request) {
         return groups -> answered(
+                groups,
                 () -> groups.shard().classicGroupHeartbeat(caller, request),
                 error -> new HeartbeatResponseData().setErrorCode(error.code()));
     }
@@ -64,6 +69,7 @@ public final class KafkaMembers {
     public static Function<KafkaGroups, Step<LeaveGroupResponseData>> leave(
             KafkaCaller caller, LeaveGroupRequestData request) {
         return groups -> answered(
+                groups,
                 () -> groups.shard().classicGroupLeave(caller, request),
                 error -> new LeaveGroupResponseData().setErrorCode(error.code()));
     }
@@ -73,7 +79,7 @@ public final class KafkaMembers {
         return groups -> {
             try {
                 var result = groups.heartbeat(caller, request);
-                return KafkaGroups.step(result, result.response());
+                return groups.step(result, result.response());
             } catch (ApiException e) {
                 return Step.of(
                         List.of(),
@@ -85,10 +91,12 @@ public final class KafkaMembers {
     }
 
     static <A> Step<A> answered(
-            Supplier<CoordinatorResult<A, CoordinatorRecord>> operation, Function<Errors, A> refused) {
+            KafkaGroups groups,
+            Supplier<CoordinatorResult<A, CoordinatorRecord>> operation,
+            Function<Errors, A> refused) {
         try {
             CoordinatorResult<A, CoordinatorRecord> result = operation.get();
-            return KafkaGroups.step(result, result.response());
+            return groups.step(result, result.response());
         } catch (ApiException e) {
             return Step.of(List.of(), refused.apply(Errors.forException(e)));
         }

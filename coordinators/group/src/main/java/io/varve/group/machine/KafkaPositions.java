@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group.machine;
 
-import io.varve.group.core.Step;
-import io.varve.group.core.TopicsView;
+import io.varve.coordinator.core.Step;
+import io.varve.coordinator.core.TopicsView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -77,6 +77,7 @@ public final class KafkaPositions {
             Step<OffsetCommitResponseData> step = storable.topics().isEmpty()
                     ? Step.of(List.of(), new OffsetCommitResponseData())
                     : KafkaMembers.answered(
+                            groups,
                             () -> groups.shard().commitOffset(caller, storable),
                             error -> OffsetCommitRequest.getErrorResponse(storable, error));
             step.answer().topics().forEach(topic -> named(topic, withIds));
@@ -178,6 +179,7 @@ public final class KafkaPositions {
     public static Function<KafkaGroups, Step<OffsetDeleteResponseData>> deleteOffsets(
             KafkaCaller caller, OffsetDeleteRequestData request) {
         return groups -> KafkaMembers.answered(
+                groups,
                 () -> groups.shard().deleteOffsets(caller, request),
                 error -> new OffsetDeleteResponseData().setErrorCode(error.code()));
     }
@@ -202,7 +204,7 @@ public final class KafkaPositions {
     public static Function<KafkaGroups, Step<DeletableGroupResultCollection>> delete(KafkaCaller caller, String group) {
         return groups -> {
             var result = groups.shard().deleteGroups(caller, List.of(group));
-            return KafkaGroups.step(result, result.response());
+            return groups.step(result, result.response());
         };
     }
 }

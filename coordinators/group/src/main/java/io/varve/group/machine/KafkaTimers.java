@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group.machine;
 
-import io.varve.group.core.Alarms;
-import io.varve.group.core.Done;
-import io.varve.group.core.Step;
+import io.varve.coordinator.core.Done;
+import io.varve.coordinator.core.Step;
+import io.varve.coordinator.core.Timers;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -14,18 +14,18 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
 
 /**
- * The clock, the timer and the executor of Kafka's state machine, all on the alarms of its core. What it would like to have done by another thread is done
+ * The clock, the timer and the executor of Kafka's state machine, all on the timers of its core. What it would like to have done by another thread is done
  * by the next turn: nothing it asks for takes longer than an operation.
  */
 final class KafkaTimers implements Time, CoordinatorTimer<CoordinatorRecord>, CoordinatorExecutor<CoordinatorRecord> {
     private static final long RETRY_MILLIS = 500;
     private static final String TASK = "task ";
 
-    private final Alarms alarms;
+    private final Timers timers;
     private final Function<CoordinatorResult<Void, CoordinatorRecord>, Step<Done>> steps;
 
-    KafkaTimers(Alarms alarms, Function<CoordinatorResult<Void, CoordinatorRecord>, Step<Done>> steps) {
-        this.alarms = alarms;
+    KafkaTimers(Timers timers, Function<CoordinatorResult<Void, CoordinatorRecord>, Step<Done>> steps) {
+        this.timers = timers;
         this.steps = steps;
     }
 
@@ -33,12 +33,12 @@ final class KafkaTimers implements Time, CoordinatorTimer<CoordinatorRecord>, Co
 
     @Override
     public long milliseconds() {
-        return alarms.wallMillis();
+        return timers.wallMillis();
     }
 
     @Override
     public long nanoseconds() {
-        return TimeUnit.MILLISECONDS.toNanos(alarms.steadyMillis());
+        return TimeUnit.MILLISECONDS.toNanos(timers.steadyMillis());
     }
 
     @Override
@@ -67,7 +67,7 @@ final class KafkaTimers implements Time, CoordinatorTimer<CoordinatorRecord>, Co
             boolean retry,
             long retryBackoff,
             TimeoutOperation<CoordinatorRecord> operation) {
-        alarms.set(
+        timers.set(
                 key,
                 unit.toMillis(delay),
                 retry ? unit.toMillis(retryBackoff) : -1,
@@ -77,30 +77,30 @@ final class KafkaTimers implements Time, CoordinatorTimer<CoordinatorRecord>, Co
     @Override
     public void scheduleIfAbsent(
             String key, long delay, TimeUnit unit, boolean retry, TimeoutOperation<CoordinatorRecord> operation) {
-        if (!alarms.isSet(key)) {
+        if (!timers.isSet(key)) {
             schedule(key, delay, unit, retry, operation);
         }
     }
 
     @Override
     public void cancel(String key) {
-        alarms.cancel(key);
-        alarms.cancel(TASK + key);
+        timers.cancel(key);
+        timers.cancel(TASK + key);
     }
 
     @Override
     public boolean isScheduled(String key) {
-        return alarms.isSet(key) || alarms.isSet(TASK + key);
+        return timers.isSet(key) || timers.isSet(TASK + key);
     }
 
     // ---- the executor
 
     @Override
     public <R> boolean schedule(String key, TaskRunnable<R> task, TaskOperation<CoordinatorRecord, R> operation) {
-        if (alarms.isSet(TASK + key)) {
+        if (timers.isSet(TASK + key)) {
             return false;
         }
-        alarms.set(TASK + key, 0, -1, () -> {
+        timers.set(TASK + key, 0, -1, () -> {
             R result = null;
             Throwable failure = null;
             try {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group.machine;
 
-import io.varve.group.core.TopicsChange;
-import io.varve.group.core.TopicsView;
+import io.varve.coordinator.core.TopicsChange;
+import io.varve.coordinator.core.TopicsView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -2,8 +2,8 @@
 package io.varve.group.machine;
 
 import com.google.protobuf.ByteString;
-import io.varve.group.core.GroupException;
-import io.varve.group.core.TopicsView;
+import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.TopicsView;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.ErrorReason;
@@ -41,8 +41,8 @@ final class MemberMessages {
         }
     }
 
-    private static GroupException badGroup(String message) {
-        return new GroupException(ErrorReasons.error(
+    private static CoordinatorException badGroup(String message) {
+        return new CoordinatorException(ErrorReasons.error(
                 ErrorReason.ERROR_REASON_INVALID_GROUP_ID,
                 message,
                 "give the group a name of 1 to " + GROUP_ID_MAX + " characters, such as billing",
@@ -79,7 +79,7 @@ final class MemberMessages {
                     + " is none of 0 to join, -1 to leave, -2 for a static member that comes back");
         }
         if (!in.getAssignor().isEmpty() && !ASSIGNORS.contains(in.getAssignor())) {
-            throw new GroupException(
+            throw new CoordinatorException(
                     ErrorReason.ERROR_REASON_UNSUPPORTED_ASSIGNOR,
                     member + "there is no assignor " + in.getAssignor() + ", only " + String.join(" and ", ASSIGNORS));
         }
@@ -98,8 +98,8 @@ final class MemberMessages {
         }
     }
 
-    private static GroupException refused(String message) {
-        return new GroupException(ErrorReason.ERROR_REASON_INVALID_REQUEST, message);
+    private static CoordinatorException refused(String message) {
+        return new CoordinatorException(ErrorReason.ERROR_REASON_INVALID_REQUEST, message);
     }
 
     private static @Nullable String orNull(String text) {

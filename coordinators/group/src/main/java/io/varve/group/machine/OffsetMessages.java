@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group.machine;
 
-import io.varve.group.core.TopicsView;
+import io.varve.coordinator.core.TopicsView;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.CommitOffsetsRequest;

@@ -3,7 +3,7 @@ package io.varve.group.machine;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import io.varve.group.core.TopicsView;
+import io.varve.coordinator.core.TopicsView;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,6 @@ package io.varve.simulation.node;
 
 import io.netty.buffer.Unpooled;
 import io.varve.client.internal.producer.TopicView;
-import io.varve.group.core.Reply;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigs;

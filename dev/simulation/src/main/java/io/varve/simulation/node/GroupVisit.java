@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
-import io.varve.group.Caller;
+import io.varve.coordinator.core.CoordinatorException;
+import io.varve.group.GroupClient;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
-import io.varve.group.core.GroupException;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.HeartbeatRequest;
 import io.varve.simulation.check.GroupEvents;
@@ -35,13 +35,13 @@ final class GroupVisit {
             session.heartbeat(heartbeat.member());
             return;
         }
-        Error refusal = groups.coordinators().refusal(group);
+        Error refusal = groups.topic().refusal(group);
         if (refusal != null) {
             reply.answer(NodeErrors.refused(refusal));
         } else if (request instanceof ClientRequest.Heartbeat heartbeat) {
             session = open(heartbeat.member(), reply);
         } else if (request instanceof ClientRequest.Commit commit) {
-            answer(coordinator.commit(Caller.NODE, commit.positions()), group, reply, stored -> {
+            answer(coordinator.commit(GroupClient.NODE, commit.positions()), group, reply, stored -> {
                 events.stored(epoch(group), commit.positions(), stored);
                 return new ClientAnswer.Committed(stored);
             });
@@ -59,7 +59,7 @@ final class GroupVisit {
 
     private GroupCoordinator.Session open(HeartbeatRequest member, NodeFront.Reply reply) {
         return coordinator.open(
-                Caller.NODE,
+                GroupClient.NODE,
                 member,
                 response -> reply.answer(new ClientAnswer.Heartbeat(response)),
                 error -> reply.answer(refused(error, member.getGroup())));
@@ -68,11 +68,13 @@ final class GroupVisit {
     private <A> void answer(
             CompletableFuture<A> asked, String group, NodeFront.Reply reply, Function<A, ClientAnswer> good) {
         var unused = asked.whenComplete((answer, failure) -> reply.answer(
-                failure instanceof GroupException refusal ? refused(refusal.error(), group) : good.apply(answer)));
+                failure instanceof CoordinatorException refusal
+                        ? refused(refusal.error(), group)
+                        : good.apply(answer)));
     }
 
     private ClientAnswer refused(Error error, String group) {
-        return NodeErrors.refused(groups.coordinators().withCoordinator(error, group));
+        return NodeErrors.refused(groups.topic().withCoordinator(error, group));
     }
 
     /** The connection is gone. */

@@ -297,7 +297,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushWorld.
     @Override
     public void isolated(boolean now) {
         replicas.loops().isolated(now);
-        groups.coordinator().onIsolated(now);
+        groups.coordinator().runtime().onIsolated(now);
     }
 
     @Override

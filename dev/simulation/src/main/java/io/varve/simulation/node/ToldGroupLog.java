@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
-import io.varve.group.GroupLog;
-import io.varve.node.groups.PartitionGroupLog;
+import io.varve.broker.coordinator.PartitionCoordinatorLog;
+import io.varve.coordinator.CoordinatorLog;
 import io.varve.replication.Acks;
 import io.varve.replication.Partition;
 import io.varve.simulation.check.BatchId;
 import java.nio.ByteBuffer;
 
 /** The groups' log of a node, which tells the checks what is written. */
-final class ToldGroupLog implements GroupLog {
+final class ToldGroupLog implements CoordinatorLog {
     /** Little, so that loading takes many steps, and things happen in between. */
     private static final int READ_BYTES = 2_000;
 
     private final NodeServices node;
     private final Partition partition;
-    private final GroupLog log;
+    private final CoordinatorLog log;
 
     ToldGroupLog(NodeServices node, Partition partition) {
         this.node = node;
         this.partition = partition;
-        this.log = new PartitionGroupLog(partition, ReplicaWatch.HEAP, node.loop()::nowNanos, READ_BYTES);
+        this.log = new PartitionCoordinatorLog(partition, ReplicaWatch.HEAP, node.loop()::nowNanos, READ_BYTES);
     }
 
     @Override

@@ -2,7 +2,6 @@
 package io.varve.simulation.conversation;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.varve.group.core.Done;
 import io.varve.replication.LogStarts;
 import io.varve.replication.ProducerReplay;
 import io.varve.replication.port.ReplicaLog;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.groups;
 
-import io.varve.group.Caller;
+import io.varve.group.GroupClient;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.machine.KafkaCaller;
 import io.varve.group.machine.KafkaMembers;
@@ -50,7 +50,7 @@ public final class Members {
     }
 
     static KafkaCaller caller(Call call) {
-        Caller caller = call.caller().asGroupClient();
+        GroupClient caller = call.caller().asGroupClient();
         return new KafkaCaller(caller, call.key(), call.version());
     }
 

@@ -2,7 +2,7 @@
 package io.varve.kafka.wire;
 
 import io.varve.broker.error.BrokerException;
-import io.varve.group.core.GroupException;
+import io.varve.coordinator.core.CoordinatorException;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -39,7 +39,7 @@ public final class Codes {
         if (cause instanceof BrokerException refused) {
             return of(refused.error()).exception(sentence(refused.error()));
         }
-        return cause instanceof GroupException refused
+        return cause instanceof CoordinatorException refused
                 ? of(refused.error()).exception(refused.error().getMessage())
                 : cause;
     }

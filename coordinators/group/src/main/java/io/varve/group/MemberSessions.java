@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.group;
+
+import io.varve.coordinator.Coordinator;
+import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.Reply;
+import io.varve.coordinator.core.Step;
+import io.varve.group.machine.KafkaGroups;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.HeartbeatRequest;
+import io.varve.proto.v1.HeartbeatResponse;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The group members whose streams end on this node. It sends heartbeats for them when their group changes. Confined to the coordinator's loop. */
+final class MemberSessions {
+    /** A member that was silent for so many heartbeats is not spoken for any more, so that its session can run out. */
+    private static final int SILENT_HEARTBEATS = 3;
+
+    private static final int LEAVES_FOR_A_WHILE = -2;
+    private static final int GONE_MAX = 10_000;
+
+    private record Instance(String group, String name) {}
+
+    private final GroupSettings settings;
+    private final Coordinator<KafkaGroups> coordinator;
+    private final Map<String, Map<String, MemberSession>> sessions = new HashMap<>();
+    /** Static members whose streams broke off, by name; the newest ones. */
+    private final Map<Instance, String> gone = new LinkedHashMap<>() {
+        private static final long serialVersionUID = 1;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<Instance, String> eldest) {
+            return size() > GONE_MAX;
+        }
+    };
+
+    private final Set<MemberSession> toTell = new LinkedHashSet<>();
+    private final Set<String> changedGroups = new HashSet<>();
+
+    MemberSessions(GroupSettings settings, Coordinator<KafkaGroups> coordinator) {
+        this.settings = settings;
+        this.coordinator = coordinator;
+    }
+
+    /** A committed record may have changed the assignments of this group. */
+    void groupChanged(String group) {
+        changedGroups.add(group);
+    }
+
+    /** Tells members what has changed during this turn. */
+    void endOfTurn() {
+        changedGroups.forEach(this::markChanged);
+        changedGroups.clear();
+        while (!toTell.isEmpty()) {
+            List<MemberSession> now = List.copyOf(toTell);
+            toTell.clear();
+            now.forEach(this::goOn);
+        }
+    }
+
+    void endAll(Error error) {
+        List<MemberSession> all =
+                sessions.values().stream().flatMap(of -> of.values().stream()).toList();
+        all.forEach(session -> end(session, error));
+    }
+
+    /** A stream began with this heartbeat. One of the same member that is open ends: the client has left it. */
+    MemberSession open(GroupClient caller, HeartbeatRequest first, MemberSession.Listener listener) {
+        MemberSession session = new MemberSession(caller, listener, first);
+        MemberSession before = sessions.computeIfAbsent(session.group, group -> new HashMap<>())
+                .put(session.member, session);
+        if (before != null) {
+            before.ended = true;
+            before.listener.onEnd(ErrorReasons.error(
+                    ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
+                    "group " + session.group + ": the member has a newer stream"));
+        }
+        if (first.getMemberEpoch() > 0) {
+            gone.remove(new Instance(session.group, session.instance), session.member); // it was only its stream
+        }
+        heartbeat(session, first);
+        return session;
+    }
+
+    void heartbeat(MemberSession session, HeartbeatRequest request) {
+        session.heardMillis = coordinator.steadyMillis();
+        if (session.ended) {
+            return;
+        }
+        if (!request.getGroup().equals(session.group) || !request.getMemberId().equals(session.member)) {
+            end(session, refused("group " + session.group + ": a stream has one group and one member"));
+        } else if (session.asked.size() >= MemberSession.UNANSWERED_MAX) {
+            end(
+                    session,
+                    refused("group " + session.group + ": " + session.asked.size()
+                            + " heartbeats without an answer, the most is " + MemberSession.UNANSWERED_MAX));
+        } else {
+            session.asked.add(request);
+            goOn(session);
+        }
+    }
+
+    private static Error refused(String why) {
+        return ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_REQUEST, why);
+    }
+
+    /** The stream is gone. The member is not: its session's time runs. */
+    void close(MemberSession session) {
+        if (!session.ended && !session.instance.isEmpty() && session.epoch > 0) {
+            gone.put(new Instance(session.group, session.instance), session.member);
+        }
+        session.ended = true;
+        toTell.remove(session);
+        Map<String, MemberSession> ofGroup = sessions.get(session.group);
+        if (ofGroup != null && ofGroup.remove(session.member, session) && ofGroup.isEmpty()) {
+            sessions.remove(session.group);
+        }
+    }
+
+    private void end(MemberSession session, Error error) {
+        if (!session.ended) {
+            close(session);
+            session.listener.onEnd(error);
+        }
+    }
+
+    private void markChanged(String group) {
+        for (MemberSession session : sessions.getOrDefault(group, Map.of()).values()) {
+            long silent = coordinator.steadyMillis() - session.heardMillis;
+            if (silent <= SILENT_HEARTBEATS * settings.heartbeatInterval().toMillis()) {
+                session.hasNews = true;
+                toTell.add(session);
+            }
+        }
+    }
+
+    private void goOn(MemberSession session) {
+        HeartbeatRequest next = session.underWay || session.ended ? null : session.next();
+        if (next == null) {
+            return;
+        }
+        boolean own = !session.asked.isEmpty();
+        session.underWay = true;
+        session.hasNews = false;
+        coordinator.writeNow(
+                GroupSettings.partitionOf(session.group), groups -> heartbeat(groups, session, next), new Reply<>() {
+                    @Override
+                    public void answered(HeartbeatResponse response) {
+                        session.underWay = false;
+                        boolean news = response.hasAssignment() || response.getMemberEpoch() != session.epoch;
+                        session.answered(response);
+                        if (own) {
+                            session.asked.pollFirst();
+                        }
+                        if (session.ended) {
+                            return;
+                        }
+                        if (own || news) {
+                            session.tell(response);
+                        }
+                        if (response.getMemberEpoch() < 0) { // it has left: there is nobody to speak for any more
+                            close(session);
+                        } else {
+                            toTell.add(session);
+                        }
+                    }
+
+                    @Override
+                    public void failed(Error error) {
+                        session.underWay = false;
+                        String before = error.getReason() == ErrorReason.ERROR_REASON_UNRELEASED_INSTANCE_ID
+                                ? gone.remove(new Instance(session.group, session.instance))
+                                : null;
+                        if (before == null) {
+                            end(session, error);
+                        } else {
+                            release(session, before, error);
+                        }
+                    }
+                });
+    }
+
+    /** The static member of this name lost its stream: its process is gone, and the one that joins is its successor. */
+    private void release(MemberSession successor, String before, Error refusal) {
+        HeartbeatRequest leave = HeartbeatRequest.newBuilder()
+                .setGroup(successor.group)
+                .setMemberId(before)
+                .setInstanceId(successor.instance)
+                .setMemberEpoch(LEAVES_FOR_A_WHILE)
+                .build();
+        coordinator.writeNow(
+                GroupSettings.partitionOf(successor.group),
+                groups -> groups.heartbeat(successor.caller, leave),
+                new Reply<>() {
+                    @Override
+                    public void answered(HeartbeatResponse response) {
+                        goOn(successor);
+                    }
+
+                    @Override
+                    public void failed(Error error) {
+                        end(successor, refusal);
+                    }
+                });
+    }
+
+    /**
+     * A client whose stream broke may have missed epochs. It is one and the same, since only it knows its member id and has no other stream, so it goes on
+     * from the present one instead of losing what it reads.
+     */
+    private static Step<HeartbeatResponse> heartbeat(
+            KafkaGroups groups, MemberSession session, HeartbeatRequest request) {
+        try {
+            return groups.heartbeat(session.caller, request);
+        } catch (CoordinatorException e) {
+            int epoch = e.error().getReason() == ErrorReason.ERROR_REASON_FENCED_MEMBER_EPOCH
+                    ? groups.epochOf(session.group, session.member)
+                    : -1;
+            if (epoch <= request.getMemberEpoch()) {
+                throw e;
+            }
+            return groups.heartbeat(
+                    session.caller, request.toBuilder().setMemberEpoch(epoch).build());
+        }
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.group.machine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.coordinator.core.Done;
+import io.varve.group.GroupClient;
+import io.varve.group.machine.TestLog.Asked;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.HeartbeatResponse;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
+import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocolCollection;
+import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Members of Kafka's classic protocol and newer ones in one group. */
+class MixedGroupTest {
+    private static final short WITHOUT_KNOWN_ID = 3; // the last version whose members may join at once
+    private static final int TIMEOUT_MILLIS = 10_000;
+
+    private final TestLog log = new TestLog();
+
+    @BeforeEach
+    void begin() {
+        log.topic("orders", 6);
+        log.lead();
+    }
+
+    @Test
+    void shouldLetANewerMemberWaitWhileTheFirstOnesStillFormTheGroup() {
+        CompletableFuture<JoinGroupResponseData> classic = new CompletableFuture<>();
+        log.core.write(
+                KafkaMembers.join(
+                        new KafkaCaller(GroupClient.NODE, ApiKeys.JOIN_GROUP, WITHOUT_KNOWN_ID),
+                        classicMember(),
+                        classic),
+                new Asked<Done>());
+
+        Asked<HeartbeatResponse> early = log.join("billing", "new", "orders");
+        assertThat(early.refusal().getReason()).isEqualTo(ErrorReason.ERROR_REASON_COORDINATOR_LOAD_IN_PROGRESS);
+        assertThat(early.refusal().getRetriable()).isTrue();
+        assertThat(log.failures).isEmpty();
+    }
+
+    private static JoinGroupRequestData classicMember() {
+        ByteBuffer subscription = ConsumerProtocol.serializeSubscription(new Subscription(List.of("orders")));
+        byte[] metadata = new byte[subscription.remaining()];
+        subscription.get(metadata);
+        JoinGroupRequestProtocolCollection protocols = new JoinGroupRequestProtocolCollection();
+        protocols.add(new JoinGroupRequestProtocol().setName("range").setMetadata(metadata));
+        return new JoinGroupRequestData()
+                .setGroupId("billing")
+                .setProtocolType("consumer")
+                .setSessionTimeoutMs(TIMEOUT_MILLIS)
+                .setRebalanceTimeoutMs(TIMEOUT_MILLIS)
+                .setProtocols(protocols);
+    }
+}

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.coordinator;
+
+import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.Reply;
+import io.varve.coordinator.core.ShardCore;
+import io.varve.coordinator.core.ShardPort;
+import io.varve.coordinator.core.StateMachine;
+import io.varve.coordinator.core.Step;
+import io.varve.coordinator.core.Timers;
+import io.varve.coordinator.core.TopicsChange;
+import io.varve.coordinator.core.TopicsView;
+import io.varve.loop.Loop;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a state machine for each shard of an internal topic that this node leads, all on one loop. No method blocks, except {@link #close}. Operations run
+ * on the loop. Futures complete there too, so their dependents must not block, and they fail with a {@link CoordinatorException}.
+ *
+ * <p>*Thread-safe*, except for the methods that are marked as loop-only.
+ */
+public final class Coordinator<M extends StateMachine> implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
+    private static final long NEVER = Long.MAX_VALUE;
+
+    private final CoordinatorTopic topic;
+    private final BiFunction<Integer, Timers, M> machines;
+    private final Runnable endOfTurn;
+    private final Consumer<Error> onIsolated;
+    private final BiConsumer<String, Throwable> onFailure;
+    private final Loop loop;
+
+    // Confined to the loop.
+    private final Map<Integer, Shard> shards = new TreeMap<>(); // every shard that this node has ever led
+    private TopicsView topics = TopicsView.EMPTY;
+    private @Nullable Error isolation;
+    private long wakeUpMillis = NEVER;
+
+    /**
+     * Opens the loop, which is named after the key type. All callbacks run on it.
+     *
+     * @param machines creates an empty state machine for a shard number, with the timers that it may use
+     * @param endOfTurn runs after each turn of the loop, when the timers that were due have fired
+     * @param onIsolated receives the error that all operations fail with, when the node loses contact with the controller
+     * @param onFailure receives unexpected exceptions, with a description of the failed activity; the coordinator continues if it can
+     */
+    public Coordinator(
+            CoordinatorTopic topic,
+            BiFunction<Integer, Timers, M> machines,
+            Loop.Factory loops,
+            Runnable endOfTurn,
+            Consumer<Error> onIsolated,
+            BiConsumer<String, Throwable> onFailure) {
+        this.topic = topic;
+        this.machines = machines;
+        this.endOfTurn = endOfTurn;
+        this.onIsolated = onIsolated;
+        this.onFailure = onFailure;
+        this.loop = loops.open(topic.keyType() + "-loop", this::endTurn);
+    }
+
+    public CoordinatorTopic topic() {
+        return topic;
+    }
+
+    // ---- operations
+
+    /** Runs an operation, and completes with its answer when its records and all earlier ones are committed. */
+    public <A> CompletableFuture<A> write(int shard, Function<M, Step<A>> operation) {
+        FutureReply<A> reply = new FutureReply<>();
+        loop.post(() -> writeNow(shard, operation, reply));
+        return reply.future;
+    }
+
+    /** Like {@link #write}, but runs the operation within the call. Loop-only. */
+    public <A> void writeNow(int shard, Function<M, Step<A>> operation, Reply<A> reply) {
+        withCore(shard, reply, core -> core.write(operation, reply));
+    }
+
+    /** Runs a query, which receives the offset of the committed snapshot. The answer may be stale if another node has just become the leader. */
+    public <A> CompletableFuture<A> read(int shard, BiFunction<M, Long, A> operation) {
+        FutureReply<A> reply = new FutureReply<>();
+        loop.post(() -> withCore(shard, reply, core -> core.read(operation, reply)));
+        return reply.future;
+    }
+
+    private void withCore(int number, Reply<?> reply, Consumer<ShardCore<M>> action) {
+        Shard shard = shards.get(number);
+        if (shard == null) {
+            reply.failed(ErrorReasons.error(
+                    ErrorReason.ERROR_REASON_NOT_COORDINATOR,
+                    topic.partitionName(number) + ": this node is not the leader"));
+        } else if (isolation != null) {
+            reply.failed(isolation);
+        } else {
+            action.accept(shard.core());
+        }
+    }
+
+    /** Runs a task on the loop, in order with the calling thread's operations. */
+    public void execute(Runnable task) {
+        loop.post(task);
+    }
+
+    /** Returns the monotonic time at which this turn began. Loop-only. */
+    public long steadyMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(loop.nowNanos());
+    }
+
+    // ---- events from the node
+
+    /** Starts to load a shard that this node now leads. The caller must first report the current topics to {@link #topicsChanged}. */
+    public void onLeading(int shard, int epoch, CoordinatorLog log) {
+        loop.post(() ->
+                shards.computeIfAbsent(shard, number -> new Shard(number, log)).lead(epoch, log));
+    }
+
+    /** Drops a shard's state, and fails its pending operations with NOT_COORDINATOR. */
+    public void onLeadingEnded(int shard, int epoch) {
+        loop.post(() -> {
+            Shard led = shards.get(shard);
+            if (led != null) {
+                led.core().follow(epoch);
+                led.endLoading();
+            }
+        });
+    }
+
+    /** Reports the cluster's topics. A view that is not newer than the previous one is ignored. */
+    public void topicsChanged(TopicsView next) {
+        loop.post(() -> {
+            if (next.version() <= topics.version()) {
+                return;
+            }
+            TopicsChange change = TopicsChange.between(topics, next);
+            topics = next;
+            if (!change.isEmpty()) {
+                shards.values().forEach(shard -> shard.core().topicsChanged(change));
+            }
+        });
+    }
+
+    /** Reports whether the node has lost contact with the controller. An isolated node rejects all operations, because it may have been replaced. */
+    public void onIsolated(boolean isolated) {
+        loop.post(() -> {
+            isolation = null;
+            if (isolated) {
+                isolation = ErrorReasons.error(
+                        ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE,
+                        "this node has no contact with the controller, so another node may be the coordinator by now");
+                onIsolated.accept(isolation);
+            }
+        });
+    }
+
+    /** Stops the loop. Operations that wait for the log are not answered: their calls end with their connections. */
+    @Override
+    public void close() {
+        loop.close();
+    }
+
+    // ---- timers
+
+    private void endTurn() {
+        try {
+            shards.values().forEach(shard -> shard.core().fireTimers());
+            endOfTurn.run();
+        } finally { // An exception must not stop the timers.
+            scheduleWakeUp();
+        }
+    }
+
+    /** Makes sure that there is a turn when the next timer is due. */
+    private void scheduleWakeUp() {
+        long next = NEVER;
+        for (Shard shard : shards.values()) {
+            next = Math.min(next, shard.core.nextTimerMillis());
+        }
+        if (next < wakeUpMillis) {
+            long atMillis = next;
+            wakeUpMillis = atMillis;
+            loop.schedule(TimeUnit.MILLISECONDS.toNanos(Math.max(1, atMillis - steadyMillis())), () -> {
+                if (wakeUpMillis == atMillis) {
+                    wakeUpMillis = NEVER;
+                }
+            });
+        }
+    }
+
+    private static final class FutureReply<A> implements Reply<A> {
+        private final CompletableFuture<A> future = new CompletableFuture<>();
+
+        @Override
+        public void answered(A answer) {
+            future.complete(answer);
+        }
+
+        @Override
+        public void failed(Error error) {
+            future.completeExceptionally(new CoordinatorException(error));
+        }
+    }
+
+    /** Connects one core to its log, and moves the log's callbacks to the loop. */
+    private final class Shard implements ShardPort {
+        private final String name;
+        private final ShardCore<M> core;
+        private CoordinatorLog log;
+        private @Nullable AutoCloseable loading;
+
+        Shard(int number, CoordinatorLog log) {
+            this.name = topic.partitionName(number);
+            this.log = log;
+            this.core = new ShardCore<>(name, timers -> machines.apply(number, timers), this, log.maxBatchBytes());
+            core.topicsChanged(TopicsChange.between(TopicsView.EMPTY, topics));
+        }
+
+        /** Returns the core with its clock set to the start of this turn. */
+        ShardCore<M> core() {
+            core.now(steadyMillis(), loop.nowMillis());
+            return core;
+        }
+
+        void lead(int epoch, CoordinatorLog led) {
+            log = led;
+            reload(epoch);
+        }
+
+        void endLoading() {
+            AutoCloseable open = loading;
+            loading = null;
+            if (open != null) {
+                try {
+                    open.close();
+                } catch (Exception e) {
+                    LOG.warn("{}: could not close the reader that loaded it", name, e);
+                }
+            }
+        }
+
+        @Override
+        public void load(int epoch, long endOffset) {
+            endLoading();
+            if (endOffset <= log.startOffset()) {
+                loop.post(() -> core().loadEnded(epoch));
+                return;
+            }
+            loading = log.load(epoch, new CoordinatorLog.Loading() {
+                @Override
+                public void onBatches(ByteBuffer run, Runnable done) {
+                    loop.post(() -> {
+                        if (core().loaded(epoch, run)) {
+                            done.run();
+                        } else if (core.epoch() == epoch) {
+                            endLoading();
+                        }
+                    });
+                }
+
+                @Override
+                public void onFailed(String why) {
+                    loop.post(() -> core().lost(epoch, why));
+                }
+            });
+        }
+
+        @Override
+        public void reload(int epoch) {
+            core().lead(epoch, log.endOffset());
+        }
+
+        @Override
+        public void append(int epoch, ByteBuffer batch) {
+            log.append(epoch, batch, new CoordinatorLog.Appending() {
+                @Override
+                public void onAppended(long baseOffset) {
+                    loop.post(() -> core().appended(epoch, baseOffset));
+                }
+
+                @Override
+                public void onRefused(String why) {
+                    loop.post(() -> core().refused(epoch, why));
+                }
+
+                @Override
+                public void onUnknown(String why) {
+                    loop.post(() -> core().lost(epoch, why));
+                }
+            });
+        }
+
+        @Override
+        public void failed(String doing, Throwable cause) {
+            onFailure.accept(doing, cause);
+        }
+    }
+}
