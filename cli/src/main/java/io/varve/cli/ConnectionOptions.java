@@ -7,8 +7,8 @@ import io.varve.cli.profile.Profile;
 import io.varve.cli.profile.Profiles;
 import io.varve.client.Tls;
 import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.SecurityMessages;
 import io.varve.proto.UserPath;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -210,7 +210,7 @@ public final class ConnectionOptions {
     }
 
     /** One call about users, rules, quotas or certificates, by a client of its own. */
-    public <T> T askSecurity(Console console, Function<SecurityMessages, CompletableFuture<T>> call) {
+    public <T> T askSecurity(Console console, Function<AccessMessages, CompletableFuture<T>> call) {
         try (VarveClient client = client(console)) {
             return ask(
                     console,

@@ -5,7 +5,7 @@ import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.ConsumerSettings;
 import io.varve.client.internal.MembershipSettings;
 import io.varve.client.internal.consume.StreamConsumer;
-import io.varve.client.internal.listen.Handler;
+import io.varve.client.internal.listen.ListenerInvoker;
 import io.varve.client.internal.listen.ListeningSubscription;
 import java.time.Duration;
 import java.util.Collection;
@@ -135,7 +135,7 @@ public final class ConsumerBuilder<K, V> {
         if (settings.group() == null) {
             throw new IllegalArgumentException("listen needs a group, which keeps its positions: set group");
         }
-        Handler<K, V> handler = new Handler<>(keySerde, valueSerde, listener, how.onError());
+        ListenerInvoker<K, V> handler = new ListenerInvoker<>(keySerde, valueSerde, listener, how.onError());
         return new ListeningSubscription(
                 context, settings, topics, how, handler, () -> producers.get().build());
     }

@@ -15,7 +15,7 @@ import io.varve.storage.Chunk;
  */
 public record Append(
         Chunk chunk,
-        Acks acks,
+        AckLevel acks,
         int leaderEpoch,
         long deadlineNanos,
         AppendCompletion completion,
@@ -23,7 +23,7 @@ public record Append(
     /** Epochs begin at 1. */
     public static final int ANY_EPOCH = 0;
 
-    public Append(Chunk chunk, Acks acks, int leaderEpoch, long deadlineNanos, AppendCompletion completion) {
+    public Append(Chunk chunk, AckLevel acks, int leaderEpoch, long deadlineNanos, AppendCompletion completion) {
         this(chunk, acks, leaderEpoch, deadlineNanos, completion, false);
     }
 

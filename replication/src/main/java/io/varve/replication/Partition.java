@@ -4,7 +4,7 @@ package io.varve.replication;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.ProducerView;
 import io.varve.replication.protocol.InSyncAnswer;
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.replica.Replica;
 import io.varve.storage.EpochEntry;
@@ -114,14 +114,14 @@ public final class Partition {
      *
      * @param members of the same index
      */
-    public CompletableFuture<Void> onMetadata(PartitionState state, Members members) {
+    public CompletableFuture<Void> onMetadata(PartitionState state, NodeRegistry members) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         loop.post(() -> shell.onMetadata(state, members, done));
         return done;
     }
 
     /** The metadata moved on, without a change of this partition but with one of the nodes. */
-    public void onMembers(Members members) {
+    public void onMembers(NodeRegistry members) {
         event(() -> replica.onMembers(members, loop.nowNanos()));
     }
 

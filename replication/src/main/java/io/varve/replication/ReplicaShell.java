@@ -7,8 +7,8 @@ import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.port.Resignation;
 import io.varve.replication.protocol.InSyncProposal;
-import io.varve.replication.protocol.Members;
 import io.varve.replication.protocol.NackCode;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.PeerReplies;
 import io.varve.replication.protocol.PeerStream;
@@ -111,7 +111,7 @@ final class ReplicaShell extends LoopMember {
     }
 
     /** Completes when the replica has taken up what the state says: leads, if it is to lead. */
-    void onMetadata(PartitionState state, Members members, CompletableFuture<Void> done) {
+    void onMetadata(PartitionState state, NodeRegistry members, CompletableFuture<Void> done) {
         loop.assertInLoop();
         refuseStart(); // something newer came
         starting = done;

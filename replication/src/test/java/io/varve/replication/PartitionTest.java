@@ -166,7 +166,7 @@ class PartitionTest {
             get(append(partition, TestBatches.of(1)));
             house.stopDisk();
             CompletableFuture<AppendResult> late = new CompletableFuture<>();
-            partition.append(new Append(TestBatches.of(1), Acks.ALL, 0, 1_000_000_000, late::complete));
+            partition.append(new Append(TestBatches.of(1), AckLevel.ALL, 0, 1_000_000_000, late::complete));
             await().until(() -> partition.status().positions().logEndOffset() == 2);
             assertThat(late).isNotDone();
             nanos.set(1_000_000_000);

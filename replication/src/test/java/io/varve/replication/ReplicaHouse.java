@@ -152,7 +152,7 @@ final class ReplicaHouse implements AutoCloseable {
     static CompletableFuture<AppendResult> append(Partition partition, Chunk chunk) {
         CompletableFuture<AppendResult> result = new CompletableFuture<>();
         partition.append(new Append(
-                chunk, Acks.ALL, Append.ANY_EPOCH, System.nanoTime() + PATIENCE.toNanos(), result::complete));
+                chunk, AckLevel.ALL, Append.ANY_EPOCH, System.nanoTime() + PATIENCE.toNanos(), result::complete));
         return result;
     }
 

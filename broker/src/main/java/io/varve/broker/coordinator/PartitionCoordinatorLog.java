@@ -4,7 +4,7 @@ package io.varve.broker.coordinator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.varve.coordinator.CoordinatorLog;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.Delivery;
@@ -95,7 +95,7 @@ public final class PartitionCoordinatorLog implements CoordinatorLog {
         ByteBuf bytes = allocator.directBuffer(size, size).writeBytes(batch);
         // There is no timeout, because the shard appends nothing else until it knows the outcome.
         long deadline = nanoTime.getAsLong() + FOREVER_NANOS;
-        partition.append(new Append(Chunk.of(bytes), Acks.ALL, epoch, deadline, result -> {
+        partition.append(new Append(Chunk.of(bytes), AckLevel.ALL, epoch, deadline, result -> {
             if (result instanceof AppendResult.Appended appended) {
                 appending.onAppended(appended.baseOffset());
             } else if (result instanceof AppendResult.Rejected rejected) {

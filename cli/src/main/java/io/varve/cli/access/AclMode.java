@@ -5,8 +5,8 @@ import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.SecurityMessages;
 import io.varve.proto.v1.AccessMode;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +52,7 @@ final class AclMode implements Callable<Integer> {
     public Integer call() {
         Mode mode = wanted;
         try (VarveClient client = connection.client(console)) {
-            SecurityMessages calls = AdminMessages.of(client).securityMessages();
+            AccessMessages calls = AdminMessages.of(client).securityMessages();
             if (mode != null) {
                 connection.ask(
                         console,

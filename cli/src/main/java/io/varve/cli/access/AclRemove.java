@@ -6,8 +6,8 @@ import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.SecurityMessages;
 import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.ChangeRulesRequest;
 import java.util.Locale;
@@ -51,7 +51,7 @@ final class AclRemove implements Callable<Integer> {
         }
         AccessRule rule = RuleText.of(word.equals("allow"), who, operation, thing, host);
         try (VarveClient client = connection.client(console)) {
-            SecurityMessages calls = AdminMessages.of(client).securityMessages();
+            AccessMessages calls = AdminMessages.of(client).securityMessages();
             if (!connection
                     .ask(console, () -> calls.rules().join())
                     .getRulesList()

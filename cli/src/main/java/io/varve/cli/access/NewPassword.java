@@ -3,7 +3,7 @@ package io.varve.cli.access;
 
 import io.varve.cli.Console;
 import io.varve.cli.LoginOptions;
-import io.varve.client.internal.messages.SecurityMessages;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.v1.PasswordVerifier;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,6 +21,6 @@ final class NewPassword {
 
     List<PasswordVerifier> verifiers(Console console, String name) {
         String password = LoginOptions.password(console, file, "VARVE_NEW_PASSWORD", "New password of " + name);
-        return SecurityMessages.verifiers(password.toCharArray());
+        return AccessMessages.verifiers(password.toCharArray());
     }
 }

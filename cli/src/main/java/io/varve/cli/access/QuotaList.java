@@ -8,7 +8,7 @@ import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
-import io.varve.client.internal.messages.SecurityMessages;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.v1.ListQuotasResponse;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -31,7 +31,7 @@ final class QuotaList implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        ListQuotasResponse all = connection.askSecurity(console, SecurityMessages::quotas);
+        ListQuotasResponse all = connection.askSecurity(console, AccessMessages::quotas);
         Table table = new Table("WHO", ">PRODUCE", ">CONSUME");
         all.getQuotasList()
                 .forEach(quota -> table.row(

@@ -7,7 +7,7 @@ import io.varve.cli.ExitStatus;
 import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.Table;
-import io.varve.client.internal.messages.SecurityMessages;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.v1.ListUsersResponse;
 import io.varve.proto.v1.UserListing;
 import java.util.concurrent.Callable;
@@ -30,7 +30,7 @@ final class UserList implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        ListUsersResponse users = connection.askSecurity(console, SecurityMessages::users);
+        ListUsersResponse users = connection.askSecurity(console, AccessMessages::users);
         if (output.json()) {
             console.println(ProtoJson.of(users));
             return ExitStatus.OK.code();

@@ -5,8 +5,8 @@ import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.SecurityMessages;
 import io.varve.proto.v1.SetUserRequest;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,7 @@ final class UserPassword implements Callable<Integer> {
     @Override
     public Integer call() {
         try (VarveClient client = connection.client(console)) {
-            SecurityMessages calls = AdminMessages.of(client).securityMessages();
+            AccessMessages calls = AdminMessages.of(client).securityMessages();
             String who = name != null
                     ? name
                     : RuleText.who(

@@ -7,8 +7,8 @@ import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.SecurityMessages;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.util.concurrent.Callable;
@@ -39,7 +39,7 @@ final class CertRevoke implements Callable<Integer> {
     public Integer call() throws IOException {
         String serial = serial(given);
         try (VarveClient client = connection.client(console)) {
-            SecurityMessages calls = AdminMessages.of(client).securityMessages();
+            AccessMessages calls = AdminMessages.of(client).securityMessages();
             String whose = connection.ask(console, () -> calls.certificates().join()).getNodesList().stream()
                     .filter(node -> node.getSerial().equals(serial))
                     .map(node -> " Node " + node.getNodeId() + " shows it, and is refused until it has another one.")

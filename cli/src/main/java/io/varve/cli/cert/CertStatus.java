@@ -7,7 +7,7 @@ import io.varve.cli.ExitStatus;
 import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.Table;
-import io.varve.client.internal.messages.SecurityMessages;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.v1.DescribeCertificatesResponse;
 import io.varve.proto.v1.NodeCertificate;
 import java.time.Duration;
@@ -41,7 +41,7 @@ final class CertStatus implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        DescribeCertificatesResponse all = connection.askSecurity(console, SecurityMessages::certificates);
+        DescribeCertificatesResponse all = connection.askSecurity(console, AccessMessages::certificates);
         if (output.json()) {
             console.println(ProtoJson.of(all));
             return ExitStatus.OK.code();

@@ -8,7 +8,7 @@ import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.reassign.Moves;
-import io.varve.cli.reassign.Throttle;
+import io.varve.cli.reassign.ThrottleOption;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.NodeDuty;
@@ -39,7 +39,7 @@ final class BrokerRemove implements Callable<Integer> {
     private ConnectionOptions connection = new ConnectionOptions();
 
     @Mixin
-    private Throttle throttle = new Throttle();
+    private ThrottleOption throttle = new ThrottleOption();
 
     @Mixin
     private Confirmation confirmation = new Confirmation();

@@ -21,7 +21,7 @@ final class ConfigSet extends TopicConfigCommand {
     }
 
     @Override
-    ConfigChanges changes(String topic, boolean dryRun) {
-        return ConfigChanges.of(List.of(topic), assignments, List.of(), dryRun);
+    ConfigChangeRequest changes(String topic, boolean dryRun) {
+        return ConfigChangeRequest.of(List.of(topic), assignments, List.of(), dryRun);
     }
 }

@@ -17,7 +17,7 @@ final class ConfigUnset extends TopicConfigCommand {
     }
 
     @Override
-    ConfigChanges changes(String topic, boolean dryRun) {
-        return ConfigChanges.of(List.of(topic), List.of(), keys, dryRun);
+    ConfigChangeRequest changes(String topic, boolean dryRun) {
+        return ConfigChangeRequest.of(List.of(topic), List.of(), keys, dryRun);
     }
 }

@@ -33,12 +33,12 @@ abstract class TopicConfigCommand implements Callable<Integer> {
         this.console = console;
     }
 
-    abstract ConfigChanges changes(String topic, boolean dryRun);
+    abstract ConfigChangeRequest changes(String topic, boolean dryRun);
 
     @Override
     public Integer call() {
         kind.requireChangeable(name);
-        ConfigChanges changes = changes(name, dryRun);
+        ConfigChangeRequest changes = changes(name, dryRun);
         try (VarveClient client = connection.client(console)) {
             return changes.make(connection, client, output.json(), console);
         }

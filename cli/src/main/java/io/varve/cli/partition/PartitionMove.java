@@ -6,7 +6,7 @@ import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.PartitionName;
 import io.varve.cli.reassign.Moves;
-import io.varve.cli.reassign.Throttle;
+import io.varve.cli.reassign.ThrottleOption;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.proto.v1.PartitionReassignment;
@@ -27,7 +27,7 @@ final class PartitionMove implements Callable<Integer> {
     private ConnectionOptions connection = new ConnectionOptions();
 
     @Mixin
-    private Throttle throttle = new Throttle();
+    private ThrottleOption throttle = new ThrottleOption();
 
     @Parameters(
             paramLabel = "TOPIC:PARTITION",

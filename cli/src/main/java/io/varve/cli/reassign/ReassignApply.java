@@ -34,7 +34,7 @@ final class ReassignApply implements Callable<Integer> {
     private GoalOptions goal = new GoalOptions();
 
     @Mixin
-    private Throttle throttle = new Throttle();
+    private ThrottleOption throttle = new ThrottleOption();
 
     @Mixin
     private Confirmation confirmation = new Confirmation();

@@ -5,7 +5,7 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.OutputOptions;
-import io.varve.cli.config.ConfigChanges;
+import io.varve.cli.config.ConfigChangeRequest;
 import io.varve.client.VarveClient;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -69,7 +69,7 @@ final class TopicAlter implements Callable<Integer> {
             throw CommandFailure.usage(
                     "a topic cannot have " + partitions + " partitions", "partitions are never removed");
         }
-        ConfigChanges changes = ConfigChanges.of(names, set, unset, dryRun);
+        ConfigChangeRequest changes = ConfigChangeRequest.of(names, set, unset, dryRun);
         try (VarveClient client = connection.client(console)) {
             return configs
                     ? changes.make(connection, client, output.json(), console)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.node.broker.BrokerEpochs;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.registration.BrokerEpochs;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.DirectorySettings;

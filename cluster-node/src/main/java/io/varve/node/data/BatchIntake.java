@@ -9,7 +9,7 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchCheck;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.ProducedHeader;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendCompletion;
 import io.varve.replication.Partition;
@@ -50,7 +50,7 @@ final class BatchIntake {
             refused.accept(lookup.whyMissing(batch.topicId(), batch.partition()));
             return;
         }
-        Acks acks = acks(batch.acks());
+        AckLevel acks = acks(batch.acks());
         Error refusal = acks == null ? badAcks(partition, batch) : check(partition, batch, options);
         if (refusal != null || acks == null) {
             bytes.release();
@@ -116,11 +116,11 @@ final class BatchIntake {
                 : Math.min(TimeUnit.MILLISECONDS.toNanos(timeoutMs), DataLimits.TIMEOUT_MAX.toNanos());
     }
 
-    static @Nullable Acks acks(io.varve.proto.v1.Acks wanted) {
+    static @Nullable AckLevel acks(io.varve.proto.v1.Acks wanted) {
         return switch (wanted) {
-            case ACKS_NONE -> Acks.NONE;
-            case ACKS_LEADER -> Acks.LEADER;
-            case ACKS_ALL -> Acks.ALL;
+            case ACKS_NONE -> AckLevel.NONE;
+            case ACKS_LEADER -> AckLevel.LEADER;
+            case ACKS_ALL -> AckLevel.ALL;
             case ACKS_UNSPECIFIED, UNRECOGNIZED -> null;
         };
     }

@@ -20,7 +20,7 @@ import io.varve.record.BatchCodec;
 import io.varve.record.Murmur2;
 import io.varve.record.RecordHeader;
 import io.varve.record.RecordLabel;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.Partition;
@@ -66,7 +66,7 @@ final class UnaryAppend {
      * @param unreported is told of a refusal that comes after the response, as it does with acks NONE
      */
     CompletableFuture<AppendResponse> append(AppendRequest request, Consumer<Error> unreported) {
-        Acks acks = acks(request);
+        AckLevel acks = acks(request);
         PartitionLookup.Topic topic = lookup.topic(request.getTopic());
         if (topic == null) {
             throw ErrorReasons.toStatus(lookup.whyNoTopic(request.getTopic()));
@@ -104,7 +104,7 @@ final class UnaryAppend {
     }
 
     private CompletableFuture<AppendResponse> append(
-            Partition partition, AppendRequest request, Acks acks, Consumer<Error> unreported) {
+            Partition partition, AppendRequest request, AckLevel acks, Consumer<Error> unreported) {
         ByteBuffer batch = batch(request, partition);
         int number = partition.id().partition();
         int size = batch.remaining();
@@ -126,13 +126,13 @@ final class UnaryAppend {
             if (result instanceof AppendResult.Appended) {
                 times.appended(System.nanoTime() - began);
             }
-            if (acks != Acks.NONE) {
+            if (acks != AckLevel.NONE) {
                 complete(response, partition.id(), kept, result);
             } else if (result instanceof AppendResult.Rejected rejected) {
                 unreported.accept(StatusMapper.of(rejected));
             }
         }));
-        if (acks == Acks.NONE) {
+        if (acks == AckLevel.NONE) {
             response.complete(AppendResponse.newBuilder()
                     .setPartition(number)
                     .setBaseOffset(-1)
@@ -177,11 +177,11 @@ final class UnaryAppend {
         return RecordLabel.of(index, request.getRecordsCount(), key == null ? null : key.toByteArray());
     }
 
-    private static Acks acks(AppendRequest request) {
+    private static AckLevel acks(AppendRequest request) {
         if (request.getAcks() == io.varve.proto.v1.Acks.ACKS_UNSPECIFIED) {
-            return Acks.ALL;
+            return AckLevel.ALL;
         }
-        Acks acks = BatchIntake.acks(request.getAcks());
+        AckLevel acks = BatchIntake.acks(request.getAcks());
         if (acks == null) {
             throw refused(
                     ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS,

@@ -5,7 +5,7 @@ import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.PartitionImage.Move;
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.PartitionState.Assignment;
 import java.util.List;
@@ -32,12 +32,12 @@ public final class ReplicaMetadata {
                 p.lastUncleanEpoch());
     }
 
-    public static Members members(MetadataImage image) {
+    public static NodeRegistry members(MetadataImage image) {
         return new ImageMembers(image.index(), image.brokers());
     }
 
     /** Holds no image: every replica keeps the members of its own last change, and an image has every partition. */
-    private record ImageMembers(long metadataIndex, Map<Integer, BrokerImage> brokers) implements Members {
+    private record ImageMembers(long metadataIndex, Map<Integer, BrokerImage> brokers) implements NodeRegistry {
 
         @Override
         public OptionalLong brokerEpoch(int nodeId) {

@@ -16,7 +16,7 @@ import io.varve.metadata.stream.MetadataUpdate;
 import io.varve.node.partition.Departures.Farewell;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionRuntime;
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogId;
@@ -106,7 +106,7 @@ final class RoleTransitions {
 
     /** For the replicas that did not change themselves. */
     private void onMembers(MetadataImage image) {
-        Members members = ReplicaMetadata.members(image);
+        NodeRegistry members = ReplicaMetadata.members(image);
         table.all().forEach(hosted -> hosted.partition().onMembers(members));
     }
 
@@ -121,7 +121,7 @@ final class RoleTransitions {
     }
 
     private CompletableFuture<Void> perform(MetadataImage image, List<RoleChange> changes) {
-        Members members = ReplicaMetadata.members(image);
+        NodeRegistry members = ReplicaMetadata.members(image);
         List<CompletableFuture<Void>> taken = new ArrayList<>();
         List<RoleChange> all = withUnfinished(changes);
         createLogs(image, all);
@@ -220,7 +220,7 @@ final class RoleTransitions {
         }
     }
 
-    private CompletableFuture<Void> lead(Partition partition, PartitionImage state, Members members) {
+    private CompletableFuture<Void> lead(Partition partition, PartitionImage state, NodeRegistry members) {
         return partition.onMetadata(ReplicaMetadata.state(state), members).handle((done, failure) -> {
             if (failure != null) {
                 LOG.warn("partition {} epoch {}: does not lead", partition.name(), state.leaderEpoch(), failure);

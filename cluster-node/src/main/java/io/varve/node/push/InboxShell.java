@@ -9,7 +9,7 @@ import io.varve.replication.link.InboxPort;
 import io.varve.replication.link.NodeIdentity;
 import io.varve.replication.link.PeerFrame;
 import io.varve.replication.link.PeerInbox;
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PeerReplies;
 import io.varve.replication.protocol.ReplicaMessage;
 import java.util.HashMap;
@@ -116,7 +116,7 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
         loop.post(() -> inbox.registered(brokerEpoch));
     }
 
-    void imageApplied(Members members) {
+    void imageApplied(NodeRegistry members) {
         loop.post(() -> {
             inbox.membersChanged(members);
             inbox.metadataApplied(members.metadataIndex(), loop.nowNanos());

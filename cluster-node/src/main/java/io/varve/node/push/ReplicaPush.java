@@ -4,7 +4,7 @@ package io.varve.node.push;
 import io.varve.replication.PeerPort;
 import io.varve.replication.link.LinkSettings;
 import io.varve.replication.link.NodeIdentity;
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -87,7 +87,7 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
      *
      * @param nodes ids of all that are registered in it
      */
-    public synchronized void imageApplied(Members members, Collection<Integer> nodes) {
+    public synchronized void imageApplied(NodeRegistry members, Collection<Integer> nodes) {
         if (closed) {
             return;
         }

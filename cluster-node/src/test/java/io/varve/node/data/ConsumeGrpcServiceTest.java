@@ -19,7 +19,7 @@ import io.varve.proto.v1.OffsetQuery;
 import io.varve.proto.v1.RemovePartition;
 import io.varve.proto.v1.SubscribeRequest;
 import io.varve.record.BatchHeader;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.storage.Chunk;
@@ -270,7 +270,7 @@ class ConsumeGrpcServiceTest {
         CompletableFuture<AppendResult> result = new CompletableFuture<>();
         server.partition(partition)
                 .append(new Append(
-                        chunk, Acks.ALL, 0, System.nanoTime() + TimeUnit.SECONDS.toNanos(10), result::complete));
+                        chunk, AckLevel.ALL, 0, System.nanoTime() + TimeUnit.SECONDS.toNanos(10), result::complete));
         assertThat(result.get(10, TimeUnit.SECONDS)).isInstanceOf(AppendResult.Appended.class);
     }
 

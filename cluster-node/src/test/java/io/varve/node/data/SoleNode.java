@@ -2,13 +2,13 @@
 package io.varve.node.data;
 
 import io.varve.replication.NodeFacts;
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import java.util.List;
 import java.util.OptionalLong;
 
 /** Node 1, registered under broker epoch 1, alone with its partitions. */
-final class SoleNode implements NodeFacts, Members {
+final class SoleNode implements NodeFacts, NodeRegistry {
 
     static final SoleNode ONE = new SoleNode();
 

@@ -11,7 +11,7 @@ import io.varve.proto.internal.v1.HelloVerdict;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.OffsetAnswer;
@@ -358,7 +358,7 @@ class ReplicaPushTest {
     static CompletableFuture<AppendResult> append(Partition partition, Chunk chunk) {
         CompletableFuture<AppendResult> result = new CompletableFuture<>();
         partition.append(new Append(
-                chunk, Acks.ALL, Append.ANY_EPOCH, System.nanoTime() + PATIENCE.toNanos(), result::complete));
+                chunk, AckLevel.ALL, Append.ANY_EPOCH, System.nanoTime() + PATIENCE.toNanos(), result::complete));
         return result;
     }
 

@@ -7,7 +7,7 @@ import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.image.CommandResult.PartitionResult;
 import io.varve.metadata.image.MetadataError;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,7 @@ final class TestMetadata {
     /** The topic of a test, and the states of its partitions. */
     record Image(
             long index, UUID topic, Map<Integer, Long> epochs, Set<Integer> fenced, Map<Integer, PartitionState> states)
-            implements Members {
+            implements NodeRegistry {
 
         @Override
         public long metadataIndex() {

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.client.Credentials;
 import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.SecurityMessages;
 import io.varve.it.process.NodeFiles;
 import io.varve.it.process.NodeProcess;
 import io.varve.it.process.Ports;
@@ -112,7 +112,7 @@ class KafkaAccessIT {
     private static SetUserRequest user(String name, String password) {
         return SetUserRequest.newBuilder()
                 .setName(name)
-                .addAllVerifiers(SecurityMessages.verifiers(password.toCharArray()))
+                .addAllVerifiers(AccessMessages.verifiers(password.toCharArray()))
                 .build();
     }
 
@@ -129,7 +129,7 @@ class KafkaAccessIT {
                     .bootstrap(files.bootstrap())
                     .credentials(Credentials.owner(token(directory.resolve("data"))))
                     .build()) {
-                SecurityMessages security = AdminMessages.of(owner).securityMessages();
+                AccessMessages security = AdminMessages.of(owner).securityMessages();
                 security.setUser(user("billing", "pw")).join();
                 security.setUser(user("root", "top").toBuilder()
                                 .setSuperUser(true)

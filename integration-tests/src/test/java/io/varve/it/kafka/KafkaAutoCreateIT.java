@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.client.Credentials;
 import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.SecurityMessages;
 import io.varve.it.process.Ports;
 import io.varve.it.process.RunningNode;
 import io.varve.proto.v1.AccessMode;
@@ -91,7 +91,7 @@ class KafkaAutoCreateIT {
     @Test
     void shouldRequireDescribeAndCreateOnTheTopicOrCreateOnTheCluster() throws IOException {
         try (VarveClient owner = owner()) {
-            SecurityMessages security = AdminMessages.of(owner).securityMessages();
+            AccessMessages security = AdminMessages.of(owner).securityMessages();
             allow(security, Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, "granted", "hidden");
             allow(security, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC, "granted", "write-only");
             security.setMode(AccessMode.ACCESS_MODE_ENFORCE).join();
@@ -121,7 +121,7 @@ class KafkaAutoCreateIT {
                 .build();
     }
 
-    private static void allow(SecurityMessages security, Operation operation, Resource resource, String... names) {
+    private static void allow(AccessMessages security, Operation operation, Resource resource, String... names) {
         security.changeRules(ChangeRulesRequest.newBuilder()
                         .addAllAdded(Stream.of(names)
                                 .map(name -> AccessRule.newBuilder()

@@ -9,8 +9,8 @@ import io.varve.client.NewTopic;
 import io.varve.client.Secret;
 import io.varve.client.Tls;
 import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.SecurityMessages;
 import io.varve.it.process.NodeFiles;
 import io.varve.it.process.NodeProcess;
 import io.varve.it.process.Ports;
@@ -42,7 +42,7 @@ final class SecureNode implements AutoCloseable {
     final int kafkaPort = peerPort + 1;
     final int kafkaPortInTheClear = peerPort + 2;
     final VarveClient admin;
-    final SecurityMessages security;
+    final AccessMessages security;
     private NodeProcess process;
 
     SecureNode(Path directory) throws Exception {
@@ -98,7 +98,7 @@ final class SecureNode implements AutoCloseable {
     void password(String user, String password) {
         security.setUser(SetUserRequest.newBuilder()
                         .setName(user)
-                        .addAllVerifiers(SecurityMessages.verifiers(password.toCharArray()))
+                        .addAllVerifiers(AccessMessages.verifiers(password.toCharArray()))
                         .build())
                 .join();
     }

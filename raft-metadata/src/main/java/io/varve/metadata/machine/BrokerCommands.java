@@ -158,7 +158,7 @@ final class BrokerCommands {
     }
 
     static CommandResult unfence(Draft draft, UnfenceBroker c) {
-        var refusal = Refusals.notCurrent(draft.image(), c.broker());
+        var refusal = CommandErrors.notCurrent(draft.image(), c.broker());
         if (refusal.isPresent()) {
             return new Rejected(refusal.get());
         }
@@ -178,7 +178,7 @@ final class BrokerCommands {
     }
 
     static CommandResult allocateProducerIds(Draft draft, AllocateProducerIds c) {
-        var refusal = Refusals.notCurrent(draft.image(), c.broker());
+        var refusal = CommandErrors.notCurrent(draft.image(), c.broker());
         if (refusal.isPresent()) {
             return new Rejected(refusal.get());
         }

@@ -26,7 +26,7 @@ final class ConfigCommands {
     static CommandResult alter(Draft draft, AlterConfigs c) {
         var found = draft.image().topic(c.topicId());
         if (found.isEmpty()) {
-            return new Rejected(Refusals.unknownTopic(c.topicId()));
+            return new Rejected(CommandErrors.unknownTopic(c.topicId()));
         }
         var topic = found.get();
         var configs = new TreeMap<>(topic.configs());

@@ -26,7 +26,7 @@ final class DepartureCommands {
      * stays and leads until it stops.
      */
     static CommandResult beginShutdown(Draft draft, BeginShutdown c) {
-        var refusal = Refusals.notCurrent(draft.image(), c.broker());
+        var refusal = CommandErrors.notCurrent(draft.image(), c.broker());
         if (refusal.isPresent()) {
             return new Rejected(refusal.get());
         }
@@ -44,7 +44,7 @@ final class DepartureCommands {
      * stays in the elr; of a `written` log nobody knows.
      */
     static CommandResult takeDirectoryOffline(Draft draft, TakeDirectoryOffline c) {
-        var refusal = Refusals.notCurrent(draft.image(), c.broker());
+        var refusal = CommandErrors.notCurrent(draft.image(), c.broker());
         if (refusal.isPresent()) {
             return new Rejected(refusal.get());
         }
@@ -67,7 +67,7 @@ final class DepartureCommands {
 
     /** P34. A damaged copy is nobody to wait for: in isr or elr it would block every other election for ever. */
     static CommandResult reportDamage(Draft draft, ReportDamage c) {
-        var refusal = Refusals.notCurrent(draft.image(), c.broker());
+        var refusal = CommandErrors.notCurrent(draft.image(), c.broker());
         if (refusal.isPresent()) {
             return new Rejected(refusal.get());
         }
@@ -102,7 +102,7 @@ final class DepartureCommands {
      * begins (P4). Of a partition without a leader the old copy may be what somebody needs; its node waits.
      */
     static CommandResult reportFreshStart(Draft draft, ReportFreshStart c) {
-        var refusal = Refusals.notCurrent(draft.image(), c.broker());
+        var refusal = CommandErrors.notCurrent(draft.image(), c.broker());
         if (refusal.isPresent()) {
             return new Rejected(refusal.get());
         }

@@ -34,7 +34,7 @@ final class DutyCommands {
         if (broker.isEmpty()) {
             return new Rejected(unknown(node));
         }
-        var refusal = Refusals.notCurrent(draft.image(), c.broker());
+        var refusal = CommandErrors.notCurrent(draft.image(), c.broker());
         if (refusal.isPresent()) {
             return new Rejected(refusal.get());
         }

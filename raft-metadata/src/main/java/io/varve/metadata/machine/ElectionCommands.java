@@ -61,7 +61,7 @@ final class ElectionCommands {
             return refuse(ErrorReason.ERROR_REASON_INVALID_REQUEST, draft, one, "a transfer names nobody");
         }
         var target = one.target().get();
-        var stale = Refusals.notCurrent(draft.image(), target);
+        var stale = CommandErrors.notCurrent(draft.image(), target);
         return stale.isPresent()
                 ? refuse(stale.get().reason(), draft, one, stale.get().message())
                 : moveTo(draft, one, p, target.nodeId(), stays);

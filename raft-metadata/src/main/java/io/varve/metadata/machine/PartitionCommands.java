@@ -30,7 +30,7 @@ final class PartitionCommands {
 
     /** P21: judged against committed state, each partition for itself. */
     static CommandResult alter(Draft draft, AlterPartition c) {
-        var stale = Refusals.notCurrent(draft.image(), c.leader());
+        var stale = CommandErrors.notCurrent(draft.image(), c.leader());
         if (stale.isPresent()) {
             return new Rejected(stale.get());
         }
@@ -145,7 +145,7 @@ final class PartitionCommands {
      */
     static CommandResult resign(Draft draft, ResignLeadership c) {
         var found = draft.image().partition(c.topicId(), c.partition());
-        var refusal = Refusals.notCurrent(draft.image(), c.leader());
+        var refusal = CommandErrors.notCurrent(draft.image(), c.leader());
         if (refusal.isPresent()) {
             return new Rejected(refusal.get());
         }
@@ -194,7 +194,7 @@ final class PartitionCommands {
                         ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
                         "topic " + t.name() + " has partitions 0 to "
                                 + (t.partitions().size() - 1) + ", not " + partition))
-                .orElseGet(() -> Refusals.unknownTopic(topicId));
+                .orElseGet(() -> CommandErrors.unknownTopic(topicId));
         return new PartitionResult(topicId, partition, Optional.empty(), Optional.of(error));
     }
 

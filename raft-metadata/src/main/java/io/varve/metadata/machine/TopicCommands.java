@@ -156,7 +156,7 @@ final class TopicCommands {
                 draft.emit(new TopicRemovedRecord(t.topicId()));
                 results.add(TopicResult.of(topic.get()));
             } else {
-                results.add(TopicResult.failed(t.name(), t.topicId(), Refusals.unknownTopic(t.topicId())));
+                results.add(TopicResult.failed(t.name(), t.topicId(), CommandErrors.unknownTopic(t.topicId())));
             }
         }
         return new Topics(results);
@@ -165,7 +165,7 @@ final class TopicCommands {
     static CommandResult createPartitions(Draft draft, CreatePartitions c) {
         var found = draft.image().topic(c.topicId());
         if (found.isEmpty()) {
-            return new Rejected(Refusals.unknownTopic(c.topicId()));
+            return new Rejected(CommandErrors.unknownTopic(c.topicId()));
         }
         var topic = found.get();
         int now = topic.partitions().size();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.leader;
 
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.ReplicaMessage.ToLeader;
 import java.util.ArrayList;
@@ -64,7 +64,7 @@ final class Followers {
         return sessions;
     }
 
-    void membersChanged(Members members, long nowNanos) {
+    void membersChanged(NodeRegistry members, long nowNanos) {
         epoch.members(members);
         for (FollowerSession session : sessions) {
             session.membersChanged(nowNanos);

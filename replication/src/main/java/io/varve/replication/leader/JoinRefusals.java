@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.leader;
 
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import java.util.Collections;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -31,7 +31,7 @@ final class JoinRefusals {
 
     private Map<Integer, Refusal> byNode = Collections.emptyMap(); // of thousands of partitions few have any
 
-    void add(FollowerSession follower, Members members, long nowNanos) {
+    void add(FollowerSession follower, NodeRegistry members, long nowNanos) {
         if (byNode.isEmpty()) {
             byNode = new TreeMap<>();
         }
@@ -42,7 +42,7 @@ final class JoinRefusals {
         refusal.count++;
     }
 
-    void membersChanged(Members members) {
+    void membersChanged(NodeRegistry members) {
         byNode.entrySet().removeIf(entry -> {
             OptionalLong registered = members.brokerEpoch(entry.getKey());
             return registered.isEmpty()

@@ -2,7 +2,7 @@
 package io.varve.replication.leader;
 
 import io.varve.record.BatchHeader;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.InvariantException;
@@ -13,7 +13,7 @@ import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.SequenceVerdict;
 import io.varve.replication.protocol.InSyncAnswer;
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.storage.Chunk;
@@ -51,7 +51,7 @@ public final class Leader {
             long highWatermark,
             ProducerStates producers,
             PartitionState now,
-            Members members,
+            NodeRegistry members,
             long nowNanos) {
         this.log = parts.log();
         this.settings = settings;
@@ -77,7 +77,7 @@ public final class Leader {
     // ---- what the metadata says
 
     /** Of this epoch, and newer than what it said before (P3). */
-    public void onMetadata(PartitionState now, Members members, long nowNanos) {
+    public void onMetadata(PartitionState now, NodeRegistry members, long nowNanos) {
         followers.membersChanged(members, nowNanos);
         followers.assign(now, nowNanos);
         inSync.committed(now, nowNanos);
@@ -92,7 +92,7 @@ public final class Leader {
     }
 
     /** Nodes were registered, fenced or unfenced (P19, P20). */
-    public void membersChanged(Members members, long nowNanos) {
+    public void membersChanged(NodeRegistry members, long nowNanos) {
         followers.membersChanged(members, nowNanos);
         inSync.membersChanged();
     }
@@ -193,16 +193,16 @@ public final class Leader {
         if (append.deadlineNanos() - nowNanos <= 0) {
             return refuse(append, RejectReason.REQUEST_TIMED_OUT, "the deadline had passed before the append");
         }
-        if (append.acks() != Acks.ALL && append.chunk().producerId() >= 0) { // its duplicates could not be told
+        if (append.acks() != AckLevel.ALL && append.chunk().producerId() >= 0) { // its duplicates could not be told
             return refuse(
                     append,
                     RejectReason.INVALID_REQUIRED_ACKS,
                     "an idempotent producer needs acks=all, not " + append.acks());
         }
-        if (append.acks() != Acks.ALL && isolated) { // another leader may be elected any moment
+        if (append.acks() != AckLevel.ALL && isolated) { // another leader may be elected any moment
             return refuse(append, RejectReason.NOT_LEADER_OR_FOLLOWER, "this node does not hear from the controller");
         }
-        if (append.acks() == Acks.ALL && !acks.hasEnoughReplicas()) { // P26
+        if (append.acks() == AckLevel.ALL && !acks.hasEnoughReplicas()) { // P26
             return refuse(
                     append,
                     RejectReason.NOT_ENOUGH_REPLICAS,
@@ -215,7 +215,7 @@ public final class Leader {
                     log.stagedBytes() + " bytes wait for the disk, the limit is " + settings.stagedBytesMax());
         }
         long uncommittedMax = epoch.bounds.uncommittedBytesMax();
-        if (append.acks() == Acks.ALL && uncommitted.bytes() >= uncommittedMax) {
+        if (append.acks() == AckLevel.ALL && uncommitted.bytes() >= uncommittedMax) {
             return refuse(
                     append,
                     RejectReason.THROTTLING_QUOTA_EXCEEDED,
@@ -283,7 +283,7 @@ public final class Leader {
                             duplicate.baseOffset(), AppendResult.NO_TIME, log.logStartOffset()));
         } else {
             unanswered
-                    .until(Acks.ALL)
+                    .until(AckLevel.ALL)
                     .add(
                             duplicate.baseOffset(),
                             duplicate.endOffset(),

@@ -3,7 +3,7 @@ package io.varve.replication.leader;
 
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.port.ReplicaPort;
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogId;
@@ -26,10 +26,10 @@ final class LedEpoch {
     final Relapses relapses;
     final LeaderSettings bounds;
     private final LeaderParts parts;
-    private Members members;
+    private NodeRegistry members;
     private boolean over;
 
-    LedEpoch(LeaderParts parts, int selfId, int leaderEpoch, long startOffset, AckTracker acks, Members members) {
+    LedEpoch(LeaderParts parts, int selfId, int leaderEpoch, long startOffset, AckTracker acks, NodeRegistry members) {
         this.parts = parts;
         this.name = parts.partition();
         this.partition = parts.id();
@@ -44,7 +44,7 @@ final class LedEpoch {
         this.members = members;
     }
 
-    Members members() {
+    NodeRegistry members() {
         return members;
     }
 
@@ -58,7 +58,7 @@ final class LedEpoch {
     }
 
     /** An older view than the one that is known is ignored (P3). */
-    void members(Members newer) {
+    void members(NodeRegistry newer) {
         if (newer.metadataIndex() >= members.metadataIndex()) {
             members = newer;
         }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.leader;
 
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import java.util.Collections;
 import java.util.List;
@@ -37,7 +37,7 @@ public final class Relapses {
     }
 
     /** Old news is ignored (P3). */
-    public void onMetadata(PartitionState now, Members members, long nowNanos) {
+    public void onMetadata(PartitionState now, NodeRegistry members, long nowNanos) {
         if (now.partitionEpoch() <= partitionEpoch) {
             return;
         }

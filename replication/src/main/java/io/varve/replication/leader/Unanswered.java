@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.leader;
 
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.RejectReason;
 
 /** Appends that have their place and wait to be as safe as their acks ask for. *Confined to the partition loop.* */
@@ -16,7 +16,7 @@ final class Unanswered {
         this.partition = partition;
     }
 
-    CommitWaiters until(Acks wanted) {
+    CommitWaiters until(AckLevel wanted) {
         return switch (wanted) {
             case NONE -> untilWritten;
             case LEADER -> untilOwn;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.link;
 
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class Greetings {
     private final NodeIdentity self;
     private final Map<Integer, List<InboundStream>> peers = new LinkedHashMap<>(); // greeted and open, oldest first
-    private @Nullable Members members;
+    private @Nullable NodeRegistry members;
     private long ownBrokerEpoch = -1;
 
     Greetings(NodeIdentity self) {
@@ -30,7 +30,7 @@ final class Greetings {
         return ownBrokerEpoch;
     }
 
-    void membersChanged(Members now) {
+    void membersChanged(NodeRegistry now) {
         members = now;
     }
 

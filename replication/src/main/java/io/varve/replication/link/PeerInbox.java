@@ -3,8 +3,8 @@ package io.varve.replication.link;
 
 import io.varve.replication.InvariantException;
 import io.varve.replication.protocol.FollowerPosition;
-import io.varve.replication.protocol.Members;
 import io.varve.replication.protocol.NackCode;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.replication.protocol.ReplicaMessage.Open;
@@ -46,7 +46,7 @@ public final class PeerInbox {
     }
 
     /** The nodes as the metadata has them now. */
-    public void membersChanged(Members members) {
+    public void membersChanged(NodeRegistry members) {
         greetings.membersChanged(members);
     }
 

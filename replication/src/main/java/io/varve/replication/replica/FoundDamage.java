@@ -2,7 +2,7 @@
 package io.varve.replication.replica;
 
 import io.varve.replication.DamageException;
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,14 +26,14 @@ final class FoundDamage {
     }
 
     /** Throws what stops the replica, if there is damage and another copy. */
-    void giveWay(@Nullable PartitionState state, @Nullable Members members) {
+    void giveWay(@Nullable PartitionState state, @Nullable NodeRegistry members) {
         if (detail != null && isElsewhere(state, members)) {
             throw new DamageException("partition " + partition + ": its copy is damaged: " + detail);
         }
     }
 
     /** Whether another node that lives is known to have everything. */
-    boolean isElsewhere(@Nullable PartitionState state, @Nullable Members members) {
+    boolean isElsewhere(@Nullable PartitionState state, @Nullable NodeRegistry members) {
         return state != null
                 && members != null
                 && Stream.concat(state.isr().stream(), state.elr().stream())

@@ -17,8 +17,8 @@ import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.protocol.FollowerPosition;
 import io.varve.replication.protocol.InSyncAnswer;
-import io.varve.replication.protocol.Members;
 import io.varve.replication.protocol.NackCode;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.PeerReplies;
 import io.varve.replication.protocol.ReplicaMessage;
@@ -87,7 +87,7 @@ public final class Replica {
     // ---- metadata
 
     /** What the metadata says about this partition; older news than it has is ignored (P3). {@code members} is of the same index. */
-    public void onMetadata(PartitionState state, Members members, long nowNanos) {
+    public void onMetadata(PartitionState state, NodeRegistry members, long nowNanos) {
         roles.timeIs(nowNanos);
         event(() -> roles.onMetadata(state, members));
         if (roles.role() == Role.FAILED) { // before, or by this
@@ -98,7 +98,7 @@ public final class Replica {
     }
 
     /** The metadata moved on without a change of this partition. */
-    public void onMembers(Members members, long nowNanos) {
+    public void onMembers(NodeRegistry members, long nowNanos) {
         roles.timeIs(nowNanos);
         event(() -> roles.onMembers(members));
     }

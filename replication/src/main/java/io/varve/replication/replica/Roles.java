@@ -15,8 +15,8 @@ import io.varve.replication.leader.Relapses;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.producer.KnownProducers;
-import io.varve.replication.protocol.Members;
 import io.varve.replication.protocol.NackCode;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.storage.Durability;
@@ -48,7 +48,7 @@ final class Roles {
     private Role role = Role.IDLE;
     private @Nullable Leader leader; // while LEADING
     private @Nullable PartitionState state;
-    private @Nullable Members members;
+    private @Nullable NodeRegistry members;
     private boolean logFailed;
     private boolean offline; // reopening was refused for good
     private String trouble = "";
@@ -108,7 +108,7 @@ final class Roles {
 
     // ---- metadata
 
-    void onMetadata(PartitionState next, Members of) {
+    void onMetadata(PartitionState next, NodeRegistry of) {
         PartitionState before = state;
         if (before != null && next.partitionEpoch() <= before.partitionEpoch()) { // P3
             onMembers(of);
@@ -168,7 +168,7 @@ final class Roles {
         }
     }
 
-    void onMembers(Members of) {
+    void onMembers(NodeRegistry of) {
         members = of;
         follower.metadataIndex(of.metadataIndex());
         if (leader != null) {
@@ -178,7 +178,7 @@ final class Roles {
 
     /** What an old image says about this node is about another process of it: that one's leadership is not ours (P28). */
     private boolean isRegistered() {
-        Members of = members;
+        NodeRegistry of = members;
         return of != null && of.brokerEpoch(settings.nodeId()).orElse(-1) == port.brokerEpoch();
     }
 
@@ -230,7 +230,7 @@ final class Roles {
 
     private void lead() {
         PartitionState now = state;
-        Members of = members;
+        NodeRegistry of = members;
         if (now == null || of == null) {
             throw new InvariantException("partition " + name + " is to lead, and no metadata says so");
         }

@@ -5,7 +5,7 @@ import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.producer.ProducerStates;
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.storage.LogId;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Node 1 as the leader of one epoch after the other, each with the high watermark that the one before has left. */
 final class Lead {
     static final LogId ID = new LogId(new UUID(1, 2), 0);
-    static final Members NOBODY = new Members() {
+    static final NodeRegistry NOBODY = new NodeRegistry() {
         @Override
         public long metadataIndex() {
             return 0;
@@ -68,7 +68,7 @@ final class Lead {
     }
 
     /** The leader of that epoch, which may be the one there is. */
-    Leader on(PartitionState now, Members members, ProducerStates producers, long nowNanos) {
+    Leader on(PartitionState now, NodeRegistry members, ProducerStates producers, long nowNanos) {
         parts.peers().relapses().onMetadata(now, members, nowNanos);
         Leader current = leader;
         if (current == null || current.leaderEpoch() != now.leaderEpoch()) {

@@ -3,7 +3,7 @@ package io.varve.replication.leader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.RejectReason;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class LeaderRandomTest {
     private static final int SEEDS = 150;
     private static final int STEPS = 300;
-    private static final List<Acks> ACKS = List.of(Acks.NONE, Acks.LEADER, Acks.ALL);
+    private static final List<AckLevel> ACKS = List.of(AckLevel.NONE, AckLevel.LEADER, AckLevel.ALL);
 
     @Test
     void shouldNeitherLoseNorDoubleNorAcknowledgeTooEarlyWhateverHappens() {
@@ -39,7 +39,7 @@ class LeaderRandomTest {
     }
 
     private static final class World {
-        private record Sent(long producerId, short epoch, int sequence, int records, Acks acks) {}
+        private record Sent(long producerId, short epoch, int sequence, int records, AckLevel acks) {}
 
         private final long seed;
         private final Random random;
@@ -90,7 +90,7 @@ class LeaderRandomTest {
             } else if (what < 60 && !sent.isEmpty()) {
                 send(sent.get(Math.max(0, sent.size() - 1 - random.nextInt(8))));
             } else if (what < 65) {
-                send(new Sent(random.nextInt(3), (short) 0, random.nextInt(20), 1 + random.nextInt(3), Acks.ALL));
+                send(new Sent(random.nextInt(3), (short) 0, random.nextInt(20), 1 + random.nextInt(3), AckLevel.ALL));
             } else if (what < 90) {
                 progress();
             } else if (what < 94) {
@@ -110,7 +110,7 @@ class LeaderRandomTest {
                 return;
             }
             long producer = random.nextInt(3);
-            send(new Sent(producer, (short) 0, nextSequence.getOrDefault(producer, 0), records, Acks.ALL));
+            send(new Sent(producer, (short) 0, nextSequence.getOrDefault(producer, 0), records, AckLevel.ALL));
         }
 
         private void send(Sent request) {
@@ -159,8 +159,10 @@ class LeaderRandomTest {
             }
         }
 
-        private long safeEndOffset(Acks acks) {
-            return acks == Acks.NONE || durability == Durability.WRITTEN ? log.writtenEndOffset : log.flushedEndOffset;
+        private long safeEndOffset(AckLevel acks) {
+            return acks == AckLevel.NONE || durability == Durability.WRITTEN
+                    ? log.writtenEndOffset
+                    : log.flushedEndOffset;
         }
 
         private void progress() {

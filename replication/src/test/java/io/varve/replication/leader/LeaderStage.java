@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.leader;
 
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.RejectReason;
@@ -11,8 +11,8 @@ import io.varve.replication.protocol.EpochPage;
 import io.varve.replication.protocol.FollowerPosition;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.InSyncProposal;
-import io.varve.replication.protocol.Members;
 import io.varve.replication.protocol.NackCode;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.PartitionState.Assignment;
 import io.varve.replication.protocol.PeerStream;
@@ -35,7 +35,7 @@ final class LeaderStage extends SolePort implements AutoCloseable {
     static final long SECOND = 1_000 * MILLIS;
 
     /** Nodes as the leader's metadata has them; broker epoch 10 × node at first. */
-    static final class Nodes implements Members {
+    static final class Nodes implements NodeRegistry {
         final TreeMap<Integer, Long> brokerEpochs = new TreeMap<>();
         final TreeSet<Integer> ineligible = new TreeSet<>();
         long metadataIndex = 100;
@@ -232,11 +232,11 @@ final class LeaderStage extends SolePort implements AutoCloseable {
     }
 
     LeaderStage append(int records) {
-        append(TestBatches.of(records), Acks.ALL);
+        append(TestBatches.of(records), AckLevel.ALL);
         return turn();
     }
 
-    void append(Chunk chunk, Acks acks) {
+    void append(Chunk chunk, AckLevel acks) {
         int number = ++appends;
         leader.append(
                 new Append(

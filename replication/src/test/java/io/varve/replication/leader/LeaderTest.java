@@ -4,7 +4,7 @@ package io.varve.replication.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.AppendResult.Appended;
@@ -41,7 +41,7 @@ class LeaderTest {
 
     @Test
     void shouldAcknowledgeAllOnlyWhenFlushed() {
-        Answer answer = append(TestBatches.of(3), Acks.ALL);
+        Answer answer = append(TestBatches.of(3), AckLevel.ALL);
         assertThat(log.batches).hasSize(1);
         leader.logProgressed(3, 0);
         assertThat(answer.result).isNull();
@@ -54,7 +54,7 @@ class LeaderTest {
     void shouldAcknowledgeAllWhenWrittenIfTheTopicAsksForNoMore() {
         lead = lead(Durability.WRITTEN, false);
         lead(EPOCH, 1, List.of(1), 1);
-        Answer answer = append(TestBatches.of(3), Acks.ALL);
+        Answer answer = append(TestBatches.of(3), AckLevel.ALL);
         leader.logProgressed(3, 0);
         assertThat(answer.result).isInstanceOf(Appended.class);
     }
@@ -62,8 +62,8 @@ class LeaderTest {
     @Test
     void shouldAcknowledgeTheLeadersOwnCopyBeforeItIsCommitted() {
         lead(EPOCH + 1, 2, List.of(1, 2), 2);
-        Answer leaderOnly = append(TestBatches.of(3), Acks.LEADER);
-        Answer all = append(TestBatches.of(3), Acks.ALL);
+        Answer leaderOnly = append(TestBatches.of(3), AckLevel.LEADER);
+        Answer all = append(TestBatches.of(3), AckLevel.ALL);
         leader.logProgressed(6, 6);
         assertThat(leaderOnly.result).isInstanceOf(Appended.class);
         assertThat(all.result).isNull();
@@ -72,7 +72,7 @@ class LeaderTest {
 
     @Test
     void shouldCompleteAcksNoneWhenTheKernelHasTheBytes() {
-        Answer answer = append(TestBatches.of(3), Acks.NONE);
+        Answer answer = append(TestBatches.of(3), AckLevel.NONE);
         assertThat(answer.result).isNull();
         leader.logProgressed(3, 0);
         assertThat(answer.result).isInstanceOf(Appended.class);
@@ -80,23 +80,23 @@ class LeaderTest {
 
     @Test
     void shouldRejectAppendWhenEpochIsStaleOrUnknown() {
-        assertRejected(append(TestBatches.of(1), Acks.ALL, EPOCH - 1), RejectReason.FENCED_LEADER_EPOCH);
-        assertRejected(append(TestBatches.of(1), Acks.ALL, EPOCH + 1), RejectReason.UNKNOWN_LEADER_EPOCH);
-        assertThat(append(TestBatches.of(1), Acks.ALL, EPOCH).result).isNull();
+        assertRejected(append(TestBatches.of(1), AckLevel.ALL, EPOCH - 1), RejectReason.FENCED_LEADER_EPOCH);
+        assertRejected(append(TestBatches.of(1), AckLevel.ALL, EPOCH + 1), RejectReason.UNKNOWN_LEADER_EPOCH);
+        assertThat(append(TestBatches.of(1), AckLevel.ALL, EPOCH).result).isNull();
         assertThat(log.batches).hasSize(1);
     }
 
     @Test
     void shouldRejectAppendWhoseDeadlineHasPassed() {
         Answer answer = new Answer();
-        leader.append(new Append(TestBatches.of(1), Acks.ALL, 0, NOW, answer::take), NOW, 0);
+        leader.append(new Append(TestBatches.of(1), AckLevel.ALL, 0, NOW, answer::take), NOW, 0);
         assertRejected(answer, RejectReason.REQUEST_TIMED_OUT);
         assertThat(log.batches).isEmpty();
     }
 
     @Test
     void shouldRejectIdempotenceWithoutAcksAll() {
-        for (Acks acks : List.of(Acks.NONE, Acks.LEADER)) {
+        for (AckLevel acks : List.of(AckLevel.NONE, AckLevel.LEADER)) {
             assertRejected(append(TestBatches.idempotent(1, 0, 0, 1), acks), RejectReason.INVALID_REQUIRED_ACKS);
         }
     }
@@ -104,14 +104,14 @@ class LeaderTest {
     @Test
     void shouldRejectWhenTooMuchWaitsForTheDisk() {
         log.stagedBytes = ReplicaSettings.DEFAULT_STAGED_BYTES_MAX;
-        assertRejected(append(TestBatches.of(1), Acks.ALL), RejectReason.THROTTLING_QUOTA_EXCEEDED);
+        assertRejected(append(TestBatches.of(1), AckLevel.ALL), RejectReason.THROTTLING_QUOTA_EXCEEDED);
     }
 
     @Test
     void shouldRejectAllAndTakeOthersWhileTheInSyncSetIsTooSmall() {
         lead(EPOCH + 1, 2, List.of(1), 2);
-        assertRejected(append(TestBatches.of(1), Acks.ALL), RejectReason.NOT_ENOUGH_REPLICAS); // P26
-        Answer leaderOnly = append(TestBatches.of(1), Acks.LEADER);
+        assertRejected(append(TestBatches.of(1), AckLevel.ALL), RejectReason.NOT_ENOUGH_REPLICAS); // P26
+        Answer leaderOnly = append(TestBatches.of(1), AckLevel.LEADER);
         leader.logProgressed(1, 1);
         assertThat(leaderOnly.result).isInstanceOf(Appended.class);
         assertThat(leader.highWatermark()).isZero();
@@ -120,14 +120,14 @@ class LeaderTest {
     @Test
     void shouldAnswerNotEnoughReplicasAfterAppendWhenTheSetShrinks() {
         lead(EPOCH + 1, 2, List.of(1, 2), 2);
-        Answer answer = append(TestBatches.of(1), Acks.ALL);
+        Answer answer = append(TestBatches.of(1), AckLevel.ALL);
         lead(EPOCH + 1, 3, List.of(1), 2);
         assertIndeterminate(answer, RejectReason.NOT_ENOUGH_REPLICAS_AFTER_APPEND);
     }
 
     @Test
     void shouldAnswerTimedOutAppendsIndeterminate() {
-        Answer answer = append(TestBatches.of(1), Acks.ALL);
+        Answer answer = append(TestBatches.of(1), AckLevel.ALL);
         leader.tick(LATE - 1);
         assertThat(answer.result).isNull();
         leader.tick(LATE);
@@ -136,22 +136,22 @@ class LeaderTest {
 
     @Test
     void shouldNotAcknowledgeADuplicateBeforeItsOriginalIsCommitted() {
-        Answer first = append(TestBatches.idempotent(1, 0, 0, 3), Acks.ALL);
-        Answer again = append(TestBatches.idempotent(1, 0, 0, 3), Acks.ALL);
+        Answer first = append(TestBatches.idempotent(1, 0, 0, 3), AckLevel.ALL);
+        Answer again = append(TestBatches.idempotent(1, 0, 0, 3), AckLevel.ALL);
         assertThat(again.result).isNull(); // P39
         assertThat(log.batches).hasSize(1);
         leader.logProgressed(3, 3);
         assertThat(first.result).isEqualTo(again.result).isEqualTo(new Appended(0, AppendResult.NO_TIME, 0));
-        assertThat(append(TestBatches.idempotent(1, 0, 0, 3), Acks.ALL).result)
+        assertThat(append(TestBatches.idempotent(1, 0, 0, 3), AckLevel.ALL).result)
                 .isEqualTo(new Appended(0, AppendResult.NO_TIME, 0));
         assertThat(log.batches).hasSize(1);
     }
 
     @Test
     void shouldNotAcknowledgeADuplicateOfAnEarlierEpochBeforeItIsCommittedInThisOne() {
-        append(TestBatches.idempotent(1, 0, 0, 3), Acks.ALL);
+        append(TestBatches.idempotent(1, 0, 0, 3), AckLevel.ALL);
         lead(EPOCH + 1, 2, List.of(1), 1);
-        Answer again = append(TestBatches.idempotent(1, 0, 0, 3), Acks.ALL);
+        Answer again = append(TestBatches.idempotent(1, 0, 0, 3), AckLevel.ALL);
         assertThat(again.result).isNull();
         leader.logProgressed(3, 3);
         assertThat(again.result).isInstanceOf(Appended.class);
@@ -160,17 +160,17 @@ class LeaderTest {
     @Test
     void shouldGiveAnOldDuplicateNoDefiniteAnswer() {
         for (int i = 0; i < 6; i++) {
-            append(TestBatches.idempotent(1, 0, i, 1), Acks.ALL);
+            append(TestBatches.idempotent(1, 0, i, 1), AckLevel.ALL);
         }
         assertIndeterminate(
-                append(TestBatches.idempotent(1, 0, 0, 1), Acks.ALL), RejectReason.DUPLICATE_SEQUENCE_NUMBER);
+                append(TestBatches.idempotent(1, 0, 0, 1), AckLevel.ALL), RejectReason.DUPLICATE_SEQUENCE_NUMBER);
         assertThat(log.batches).hasSize(6);
         leader.stop(RejectReason.NETWORK_EXCEPTION, "closed");
     }
 
     @Test
     void shouldFailWhatWaitsBeforeANewEpochBegins() {
-        Answer answer = append(TestBatches.of(1), Acks.ALL);
+        Answer answer = append(TestBatches.of(1), AckLevel.ALL);
         lead(EPOCH + 1, 2, List.of(1), 1);
         assertIndeterminate(answer, RejectReason.NOT_LEADER_OR_FOLLOWER); // P5
         leader.logProgressed(1, 1); // completes nobody by its offset alone
@@ -180,8 +180,8 @@ class LeaderTest {
 
     @Test
     void shouldAnswerWhatIsCertainWhenAWriteFails() {
-        Answer flushed = append(TestBatches.of(2), Acks.ALL);
-        Answer lost = append(TestBatches.of(2), Acks.ALL);
+        Answer flushed = append(TestBatches.of(2), AckLevel.ALL);
+        Answer lost = append(TestBatches.of(2), AckLevel.ALL);
         log.failKeeping(2);
         leader.logFailed(RejectReason.KAFKA_STORAGE_ERROR, "write at 2 failed", 2, 2);
         assertThat(flushed.result).isInstanceOf(Appended.class); // its end was certain
@@ -189,15 +189,15 @@ class LeaderTest {
         assertThat(said).containsExactly("hw 2");
         log.reopen();
         lead(EPOCH + 1, 3, List.of(1), 1);
-        assertThat(append(TestBatches.of(1), Acks.ALL).result).isNull();
+        assertThat(append(TestBatches.of(1), AckLevel.ALL).result).isNull();
         assertThat(log.epochs).containsExactly("3@0", "4@2");
     }
 
     @Test
     void shouldRejectAppendThatTheLogNoLongerTakes() {
-        Answer before = append(TestBatches.of(1), Acks.ALL);
+        Answer before = append(TestBatches.of(1), AckLevel.ALL);
         log.failed = true; // its notice is still on the way
-        assertRejected(append(TestBatches.idempotent(1, 0, 0, 1), Acks.ALL), RejectReason.KAFKA_STORAGE_ERROR);
+        assertRejected(append(TestBatches.idempotent(1, 0, 0, 1), AckLevel.ALL), RejectReason.KAFKA_STORAGE_ERROR);
         assertThat(producers.size()).isZero();
         leader.logFailed(RejectReason.DISK_FULL, "no space", 1, 1);
         assertThat(before.result).isInstanceOf(Appended.class);
@@ -208,14 +208,14 @@ class LeaderTest {
         lead = lead(Durability.FLUSHED, true);
         lead(EPOCH, 1, List.of(1), 1);
         Answer answer = new Answer();
-        leader.append(new Append(TestBatches.of(2), Acks.ALL, 0, LATE, answer::take), NOW, 123_456);
+        leader.append(new Append(TestBatches.of(2), AckLevel.ALL, 0, LATE, answer::take), NOW, 123_456);
         leader.logProgressed(2, 2);
         assertThat(answer.result).isEqualTo(new Appended(0, 123_456, 0));
     }
 
     @Test
     void shouldKnowTheLatestOffsetOnlyWhenItsEpochsStartIsCommitted() {
-        append(TestBatches.of(4), Acks.LEADER);
+        append(TestBatches.of(4), AckLevel.LEADER);
         lead(EPOCH + 1, 2, List.of(1), 1);
         assertThat(leader.knowsLatestOffset()).isFalse(); // P17
         leader.logProgressed(4, 4);
@@ -250,11 +250,11 @@ class LeaderTest {
         }
     }
 
-    private Answer append(Chunk chunk, Acks acks) {
+    private Answer append(Chunk chunk, AckLevel acks) {
         return append(chunk, acks, Append.ANY_EPOCH);
     }
 
-    private Answer append(Chunk chunk, Acks acks, int leaderEpoch) {
+    private Answer append(Chunk chunk, AckLevel acks, int leaderEpoch) {
         Answer answer = new Answer();
         leader.append(new Append(chunk, acks, leaderEpoch, LATE, answer::take), NOW, 0);
         return answer;

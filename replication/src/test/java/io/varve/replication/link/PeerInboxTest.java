@@ -16,8 +16,8 @@ import static io.varve.replication.link.LinkMessages.partition;
 import static io.varve.replication.link.LinkMessages.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.replication.protocol.Members;
 import io.varve.replication.protocol.NackCode;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PeerReplies;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
@@ -332,8 +332,8 @@ class PeerInboxTest implements InboxPort {
                 cluster, 1, brokerEpoch, new UUID(7, brokerEpoch), versions, 1, PeerStream.DATA, target);
     }
 
-    private static Members members(long brokerEpoch) {
-        return new Members() {
+    private static NodeRegistry members(long brokerEpoch) {
+        return new NodeRegistry() {
             @Override
             public long metadataIndex() {
                 return 10;

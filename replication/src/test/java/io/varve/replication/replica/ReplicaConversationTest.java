@@ -3,7 +3,7 @@ package io.varve.replication.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.Role;
@@ -60,7 +60,7 @@ class ReplicaConversationTest {
 
     private void produce(ReplicaWorld.Node node, int records) {
         node.replica.append(
-                new Append(TestBatches.of(records), Acks.ALL, Append.ANY_EPOCH, Long.MAX_VALUE / 2, results::add),
+                new Append(TestBatches.of(records), AckLevel.ALL, Append.ANY_EPOCH, Long.MAX_VALUE / 2, results::add),
                 world.now,
                 world.now);
         node.replica.endOfTurn(world.now);

@@ -3,7 +3,7 @@ package io.varve.replication.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.Role;
@@ -147,7 +147,7 @@ class ReplicaRandomTest {
             int sequence = nextSequence;
             long deadline = world.now + 2_000 * MILLIS;
             node.replica.append(
-                    new Append(TestBatches.idempotent(9, 0, sequence, 1), Acks.ALL, 0, deadline, result -> {
+                    new Append(TestBatches.idempotent(9, 0, sequence, 1), AckLevel.ALL, 0, deadline, result -> {
                         waiting = false;
                         if (result instanceof AppendResult.Appended appended) {
                             acknowledged.put(sequence, appended.baseOffset());

@@ -4,7 +4,7 @@ package io.varve.replication.replica;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.DamageException;
@@ -19,7 +19,7 @@ import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.port.Resignation;
 import io.varve.replication.protocol.InSyncProposal;
 import io.varve.replication.protocol.LeaderPosition;
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
@@ -75,8 +75,8 @@ final class ReplicaRig implements ReplicaPort, AutoCloseable {
         replica.endOfTurn(now);
     }
 
-    static Members members(long index) {
-        return new Members() {
+    static NodeRegistry members(long index) {
+        return new NodeRegistry() {
             @Override
             public long metadataIndex() {
                 return index;
@@ -158,7 +158,8 @@ final class ReplicaRig implements ReplicaPort, AutoCloseable {
     }
 
     void produce(Chunk chunk, List<AppendResult> results) {
-        replica.append(new Append(chunk, Acks.ALL, Append.ANY_EPOCH, now + 1_000_000_000_000L, results::add), now, now);
+        replica.append(
+                new Append(chunk, AckLevel.ALL, Append.ANY_EPOCH, now + 1_000_000_000_000L, results::add), now, now);
         replica.endOfTurn(now);
     }
 

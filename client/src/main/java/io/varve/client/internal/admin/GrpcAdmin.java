@@ -20,12 +20,12 @@ import io.varve.client.TopicListing;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.OffsetLookup;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.client.internal.messages.ConfigMessages;
 import io.varve.client.internal.messages.GroupMessages;
 import io.varve.client.internal.messages.PlacementMessages;
-import io.varve.client.internal.messages.SecurityMessages;
 import io.varve.client.internal.messages.TopicMessages;
 import io.varve.proto.v1.CreatePartitionsRequest;
 import io.varve.proto.v1.CreatePartitionsResult;
@@ -53,7 +53,7 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     private final ConfigMessages configMessages;
     private final GroupMessages groupMessages;
     private final PlacementMessages placementMessages;
-    private final SecurityMessages securityMessages;
+    private final AccessMessages securityMessages;
     private final TopicMessages topicMessages;
 
     public GrpcAdmin(ClientContext context) {
@@ -62,7 +62,7 @@ public final class GrpcAdmin implements Admin, AdminMessages {
         this.configMessages = new ConfigMessages(context);
         this.groupMessages = new GroupMessages(context);
         this.placementMessages = new PlacementMessages(context);
-        this.securityMessages = new SecurityMessages(context);
+        this.securityMessages = new AccessMessages(context);
         this.topicMessages = new TopicMessages(context);
         this.cluster = new GrpcCluster(context, clusterMessages);
         this.configs = new GrpcConfigs(context, configMessages);
@@ -96,7 +96,7 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     }
 
     @Override
-    public SecurityMessages securityMessages() {
+    public AccessMessages securityMessages() {
         return securityMessages;
     }
 

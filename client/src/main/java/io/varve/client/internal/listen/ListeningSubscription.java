@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * {@link Subscription} over a consumer of its own, which one thread polls: it hands out records, and commits what is done.
  * <i>Thread-safe</i>; fields without a word about it belong to that thread.
  */
-public final class ListeningSubscription implements Subscription, RebalanceListener, Handler.Owner {
+public final class ListeningSubscription implements Subscription, RebalanceListener, ListenerInvoker.Owner {
     private static final Logger log = LoggerFactory.getLogger(ListeningSubscription.class);
     private static final long LONGEST_POLL_MS = 1_000;
 
@@ -57,7 +57,7 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
     private final String group;
     private final Collection<String> topics;
     private final Listen how;
-    private final Handler<?, ?> handler;
+    private final ListenerInvoker<?, ?> handler;
     private final Consumer<byte[], byte[]> consumer;
     private final @Nullable DeadLetters deadLetters;
     private final ThreadPoolExecutor workers;
@@ -98,7 +98,7 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
             ConsumerSettings settings,
             Collection<String> topics,
             Listen how,
-            Handler<?, ?> handler,
+            ListenerInvoker<?, ?> handler,
             Supplier<Producer<byte[], byte[]>> producers) {
         MembershipSettings member = settings.group();
         if (member == null) {

@@ -17,7 +17,7 @@ public interface AdminMessages {
 
     PlacementMessages placementMessages();
 
-    SecurityMessages securityMessages();
+    AccessMessages securityMessages();
 
     TopicMessages topicMessages();
 }

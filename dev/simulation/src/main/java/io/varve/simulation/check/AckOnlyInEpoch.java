@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 
 /**
  * An append is acknowledged only by a leader in the epoch in which it took it, for the batch that it was sent;
@@ -15,7 +15,7 @@ final class AckOnlyInEpoch extends Invariant {
     @Override
     void answered(ReplicaMirror replica, Answer answer) {
         ReplicaView view = evidence.cluster.replica(replica.node, replica.id());
-        if (answer.acks() == Acks.NONE) {
+        if (answer.acks() == AckLevel.NONE) {
             return;
         }
         if (view == null || !view.isLeading() || view.leaderEpoch() != answer.appendEpoch()) {
@@ -40,7 +40,7 @@ final class AckOnlyInEpoch extends Invariant {
             return;
         }
         long end = replica.log.at(index).endOffset();
-        if (answer.acks() == Acks.ALL && end > view.highWatermark()) {
+        if (answer.acks() == AckLevel.ALL && end > view.highWatermark()) {
             fail(
                     replica.id(),
                     "node " + replica.node + " acknowledges offsets up to " + end + ", its high watermark is "

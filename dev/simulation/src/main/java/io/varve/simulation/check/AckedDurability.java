@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 
 /**
  * Whatever was acknowledged with acks=all is committed at the offset that was named, for ever; with the
@@ -14,7 +14,7 @@ final class AckedDurability extends Invariant {
 
     @Override
     void acked(PartitionTruth partition, long batchId, Sending sending, long baseOffset) {
-        if (sending.acks() != Acks.ALL || baseOffset < 0 || partition.wasForgiven()) {
+        if (sending.acks() != AckLevel.ALL || baseOffset < 0 || partition.wasForgiven()) {
             return;
         }
         int index = partition.committed.indexOf(baseOffset);

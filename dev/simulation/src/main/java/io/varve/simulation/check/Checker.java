@@ -4,7 +4,7 @@ package io.varve.simulation.check;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.List;
@@ -321,7 +321,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     // ---- front door
 
     @Override
-    public void answered(int node, LogId id, int appendEpoch, Acks acks, long batchId, long baseOffset) {
+    public void answered(int node, LogId id, int appendEpoch, AckLevel acks, long batchId, long baseOffset) {
         Invariant.Answer answer = new Invariant.Answer(appendEpoch, acks, batchId, baseOffset);
         for (Invariant i : invariants) {
             i.answered(evidence.replica(node, id), answer);

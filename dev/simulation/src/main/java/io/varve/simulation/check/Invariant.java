@@ -4,7 +4,7 @@ package io.varve.simulation.check;
 import io.varve.group.machine.GroupRecord;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.v1.CommittedOffset;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.storage.LogId;
 import java.util.List;
 import java.util.UUID;
@@ -115,5 +115,5 @@ abstract class Invariant {
     }
 
     /** A successful answer to an append. */
-    record Answer(int appendEpoch, Acks acks, long batchId, long baseOffset) {}
+    record Answer(int appendEpoch, AckLevel acks, long batchId, long baseOffset) {}
 }

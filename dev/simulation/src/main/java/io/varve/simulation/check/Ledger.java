@@ -59,10 +59,10 @@ final class Ledger {
 
     void acked(LogId id, Sending sending, long baseOffset) {
         told(sending.producer(), sending.firstValue(), Told.STORED);
-        if (sending.acks() != io.varve.replication.Acks.NONE) {
+        if (sending.acks() != io.varve.replication.AckLevel.NONE) {
             acknowledged++;
         }
-        if (baseOffset >= 0 && sending.acks() == io.varve.replication.Acks.ALL) {
+        if (baseOffset >= 0 && sending.acks() == io.varve.replication.AckLevel.ALL) {
             ackedEnd.merge(new Place(sending.producer(), id), baseOffset + sending.count(), Math::max);
         }
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 
 /**
  * What a producer knows of a batch that it sends. <i>Immutable.</i> A batch that is sent under another sequence has
@@ -16,7 +16,7 @@ public record Sending(
         int producer,
         long firstValue,
         int count,
-        Acks acks,
+        AckLevel acks,
         long producerId,
         short producerEpoch,
         int baseSequence,

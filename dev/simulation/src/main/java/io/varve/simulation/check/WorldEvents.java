@@ -2,7 +2,7 @@
 package io.varve.simulation.check;
 
 import io.varve.metadata.image.MetadataImage;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.storage.LogId;
 import java.util.List;
 import java.util.UUID;
@@ -69,7 +69,7 @@ public interface WorldEvents {
      *
      * @param appendEpoch the replica's leader epoch when it took the append
      */
-    void answered(int node, LogId id, int appendEpoch, Acks acks, long batchId, long baseOffset);
+    void answered(int node, LogId id, int appendEpoch, AckLevel acks, long batchId, long baseOffset);
 
     /** A node answers what the latest offset is. */
     void latestServed(int node, LogId id, int leaderEpoch, long offset);

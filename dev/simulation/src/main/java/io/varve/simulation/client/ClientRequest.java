@@ -5,7 +5,7 @@ import io.varve.metadata.command.CommandBody;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.HeartbeatRequest;
 import io.varve.proto.v1.PartitionName;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -24,7 +24,7 @@ public sealed interface ClientRequest {
      * @param timeoutNanos from its arrival on; then the answer is that the outcome is unknown
      * @param batch a copy of its own, which the node may keep and change
      */
-    record Produce(UUID topicId, int partition, int leaderEpoch, Acks acks, long timeoutNanos, ByteBuffer batch)
+    record Produce(UUID topicId, int partition, int leaderEpoch, AckLevel acks, long timeoutNanos, ByteBuffer batch)
             implements ClientRequest {
         @Override
         public int sizeBytes() {

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.client;
 
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 
 /** What a simulated producer relies on. */
 public enum ProducerKind {
-    IDEMPOTENT(Acks.ALL, true, 5),
+    IDEMPOTENT(AckLevel.ALL, true, 5),
     /** Keeps its order by having one batch under way at a time; a retry may store it twice. */
-    ONE_IN_FLIGHT(Acks.ALL, false, 1),
-    LEADER_ONLY(Acks.LEADER, false, 5),
-    UNACKNOWLEDGED(Acks.NONE, false, 5);
+    ONE_IN_FLIGHT(AckLevel.ALL, false, 1),
+    LEADER_ONLY(AckLevel.LEADER, false, 5),
+    UNACKNOWLEDGED(AckLevel.NONE, false, 5);
 
-    private final Acks acks;
+    private final AckLevel acks;
     private final boolean idempotent;
     private final int maxInFlight;
 
-    ProducerKind(Acks acks, boolean idempotent, int maxInFlight) {
+    ProducerKind(AckLevel acks, boolean idempotent, int maxInFlight) {
         this.acks = acks;
         this.idempotent = idempotent;
         this.maxInFlight = maxInFlight;
     }
 
-    public Acks acks() {
+    public AckLevel acks() {
         return acks;
     }
 

@@ -30,7 +30,7 @@ public record ProducerSetup(
     CoreSettings core() {
         return new CoreSettings(
                 kind.isIdempotent(),
-                kind.acks() != io.varve.replication.Acks.NONE,
+                kind.acks() != io.varve.replication.AckLevel.NONE,
                 kind.maxInFlight(),
                 deliveryTimeoutNanos,
                 requestTimeoutNanos,

@@ -168,7 +168,7 @@ public final class SimProducer implements ProducerPort {
             parcel.sentTo = id;
             events.sent(id, parcel.batchId(), sending);
             long number = ++lastNumber;
-            if (setup.kind().acks() != io.varve.replication.Acks.NONE) {
+            if (setup.kind().acks() != io.varve.replication.AckLevel.NONE) {
                 flights.put(number, flight);
             }
             connection.send(number, request);

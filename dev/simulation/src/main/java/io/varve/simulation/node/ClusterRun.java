@@ -59,7 +59,7 @@ public final class ClusterRun implements SeedRun {
         private final World world;
         private final Scheduler scheduler;
         private final Checker checker;
-        private final Traffic traffic;
+        private final ClientWorkload traffic;
         private final Map<LogId, Integer> epochs = new HashMap<>();
         private long elections;
         private SeedResult.@Nullable Failure failure;
@@ -71,7 +71,7 @@ public final class ClusterRun implements SeedRun {
             this.world = new World(plan, trace);
             this.scheduler = world.scheduler();
             this.checker = world.checker();
-            this.traffic = new Traffic(world, world.operatorView());
+            this.traffic = new ClientWorkload(world, world.operatorView());
             world.administration(traffic);
         }
 

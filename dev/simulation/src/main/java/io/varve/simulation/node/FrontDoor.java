@@ -6,10 +6,10 @@ import io.varve.client.internal.producer.TopicView;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigs;
-import io.varve.node.broker.ProducerIdBlocks;
+import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchCheck;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.Delivery;
@@ -87,7 +87,7 @@ final class FrontDoor implements NodeFront {
                         : request.leaderEpoch();
                 node.events().answered(node.nodeId(), id, epoch, request.acks(), batchId, appended.baseOffset());
             }
-            if (request.acks() != Acks.NONE || !(result instanceof AppendResult.Appended)) {
+            if (request.acks() != AckLevel.NONE || !(result instanceof AppendResult.Appended)) {
                 reply.answer(NodeErrors.of(result));
             }
         }));

@@ -3,7 +3,7 @@ package io.varve.simulation.node;
 
 import io.varve.broker.coordinator.PartitionCoordinatorLog;
 import io.varve.coordinator.CoordinatorLog;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Partition;
 import io.varve.simulation.check.BatchId;
 import java.nio.ByteBuffer;
@@ -53,7 +53,7 @@ final class ToldGroupLog implements CoordinatorLog {
             @Override
             public void onAppended(long baseOffset) {
                 if (node.isAlive()) {
-                    node.events().answered(node.nodeId(), partition.id(), epoch, Acks.ALL, batchId, baseOffset);
+                    node.events().answered(node.nodeId(), partition.id(), epoch, AckLevel.ALL, batchId, baseOffset);
                 }
                 appending.onAppended(baseOffset);
             }

@@ -12,7 +12,7 @@ import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.PartitionImage.Assignment;
 import io.varve.metadata.image.PartitionImage.InSync;
 import io.varve.metadata.image.PartitionImage.Leadership;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.List;
@@ -132,14 +132,14 @@ final class FakeCluster implements ClusterView {
 
     /** Everybody appends the batch and has it safe, by the durability of the topic; nothing is committed. */
     long appendEverywhere(int leaderEpoch) {
-        long id = send(Acks.ALL);
+        long id = send(AckLevel.ALL);
         for (int node : replicas.keySet()) {
             append(node, leaderEpoch, id);
         }
         return id;
     }
 
-    long send(Acks acks) {
+    long send(AckLevel acks) {
         return send(new Sending(1, nextValue += RECORDS, RECORDS, acks, -1, (short) -1, -1, true));
     }
 

@@ -6,7 +6,7 @@ import static io.varve.simulation.check.FakeCluster.RECORDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.record.BatchHeader;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.producer.ProducerStates;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -63,14 +63,14 @@ class HistoryInvariantsTest {
     @Test
     void shouldSeeAnAcknowledgementInAnotherEpochOrTooEarly() {
         long id = cluster.commit(1, 1);
-        cluster.checker.answered(1, LOG, 1, Acks.ALL, id, 0);
+        cluster.checker.answered(1, LOG, 1, AckLevel.ALL, id, 0);
         assertThat(cluster.fired()).isEmpty();
-        cluster.checker.answered(1, LOG, 2, Acks.ALL, id, 0);
-        cluster.checker.answered(1, LOG, 1, Acks.ALL, id + 1, 0);
+        cluster.checker.answered(1, LOG, 2, AckLevel.ALL, id, 0);
+        cluster.checker.answered(1, LOG, 1, AckLevel.ALL, id + 1, 0);
         long next = cluster.appendEverywhere(1);
-        cluster.checker.answered(1, LOG, 1, Acks.ALL, next, 2);
-        cluster.checker.answered(1, LOG, 1, Acks.LEADER, next, 2);
-        cluster.checker.answered(2, LOG, 1, Acks.LEADER, next, 2);
+        cluster.checker.answered(1, LOG, 1, AckLevel.ALL, next, 2);
+        cluster.checker.answered(1, LOG, 1, AckLevel.LEADER, next, 2);
+        cluster.checker.answered(2, LOG, 1, AckLevel.LEADER, next, 2);
         assertThat(cluster.fired()).containsExactly("I15", "I15", "I15", "I15");
     }
 
@@ -174,10 +174,10 @@ class HistoryInvariantsTest {
     }
 
     private static Sending sending(long value, int epoch, int sequence) {
-        return new Sending(1, value, RECORDS, Acks.ALL, 900, (short) epoch, sequence, true);
+        return new Sending(1, value, RECORDS, AckLevel.ALL, 900, (short) epoch, sequence, true);
     }
 
     private static Sending alone(long value) {
-        return new Sending(1, value, RECORDS, Acks.ALL, -1, (short) -1, -1, true);
+        return new Sending(1, value, RECORDS, AckLevel.ALL, -1, (short) -1, -1, true);
     }
 }

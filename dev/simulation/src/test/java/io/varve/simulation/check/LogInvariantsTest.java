@@ -5,7 +5,7 @@ import static io.varve.simulation.check.FakeCluster.LOG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.image.Durability;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.storage.EpochEntry;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,7 +24,7 @@ class LogInvariantsTest {
         cluster.replica(2).isr = List.of(2, 3);
         cluster.replica(2).maximalIsr = List.of(2, 3);
         cluster.lead(2, 2);
-        cluster.append(1, 1, cluster.send(Acks.ALL));
+        cluster.append(1, 1, cluster.send(AckLevel.ALL));
         cluster.truncate(1, 80);
         cluster.commit(2, 2);
         cluster.checker.finish();
@@ -57,9 +57,9 @@ class LogInvariantsTest {
         cluster.brokerEpochs.remove(3);
         third.highWatermark = 0;
         cluster.truncate(3, 0);
-        long other = cluster.send(Acks.ALL);
+        long other = cluster.send(AckLevel.ALL);
         cluster.append(3, 2, other);
-        cluster.append(3, 2, cluster.send(Acks.ALL));
+        cluster.append(3, 2, cluster.send(AckLevel.ALL));
         third.leading = true;
         third.leaderEpoch = 2;
         cluster.highWatermark(3, 4);
@@ -97,9 +97,9 @@ class LogInvariantsTest {
 
     @Test
     void shouldSeeTwoLogsThatDifferBelowTheSameOffsetAndEpoch() {
-        long first = cluster.send(Acks.ALL);
-        long second = cluster.send(Acks.ALL);
-        long third = cluster.send(Acks.ALL);
+        long first = cluster.send(AckLevel.ALL);
+        long second = cluster.send(AckLevel.ALL);
+        long third = cluster.send(AckLevel.ALL);
         cluster.append(1, 1, first);
         cluster.append(1, 1, third);
         cluster.append(2, 1, second);
@@ -110,9 +110,9 @@ class LogInvariantsTest {
 
     @Test
     void shouldSeeAnOffsetUsedAgainWithinAnEpoch() {
-        cluster.append(1, 1, cluster.send(Acks.ALL));
+        cluster.append(1, 1, cluster.send(AckLevel.ALL));
         cluster.truncate(1, 0);
-        cluster.append(1, 1, cluster.send(Acks.ALL));
+        cluster.append(1, 1, cluster.send(AckLevel.ALL));
         assertThat(cluster.fired()).containsExactly("I5");
     }
 
@@ -196,7 +196,7 @@ class LogInvariantsTest {
 
     @Test
     void shouldSeeAHole() {
-        cluster.checker.appended(1, LOG, 5, 7, 1, cluster.send(Acks.ALL));
+        cluster.checker.appended(1, LOG, 5, 7, 1, cluster.send(AckLevel.ALL));
         assertThat(cluster.fired()).containsExactly("I9");
     }
 
@@ -218,7 +218,7 @@ class LogInvariantsTest {
     @Test
     void shouldSeeAPowerLossTakeWhatWasSaidToBeFlushed() {
         cluster.commit(1, 1);
-        cluster.append(3, 1, cluster.send(Acks.ALL));
+        cluster.append(3, 1, cluster.send(AckLevel.ALL));
         cluster.replica(3).flushed = 2;
         cluster.checker.touched(3, LOG);
         cluster.restart(3, Stop.POWER_LOSS, 2);

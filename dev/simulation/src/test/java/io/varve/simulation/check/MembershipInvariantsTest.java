@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.image.Durability;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -30,7 +30,7 @@ class MembershipInvariantsTest {
         assertThat(cluster.fired()).isEmpty();
 
         FakeCluster late = FakeCluster.healthy();
-        long id = late.send(Acks.ALL);
+        long id = late.send(AckLevel.ALL);
         late.append(1, 1, id);
         late.append(2, 1, id);
         late.highWatermark(1, 2);
@@ -41,7 +41,7 @@ class MembershipInvariantsTest {
     void shouldCountWrittenBytesOnlyForWrittenTopics() {
         for (Durability durability : Durability.values()) {
             FakeCluster some = FakeCluster.healthy(durability);
-            long id = some.send(Acks.ALL);
+            long id = some.send(AckLevel.ALL);
             some.append(1, 1, id);
             some.append(2, 1, id);
             some.checker.appended(3, LOG, 0, 2, 1, id);
@@ -182,7 +182,7 @@ class MembershipInvariantsTest {
         cluster.checker.removed(2, LOG);
         cluster.replica(2).cut(0);
         cluster.applied.put(2, before);
-        cluster.append(2, 1, cluster.send(Acks.ALL));
+        cluster.append(2, 1, cluster.send(AckLevel.ALL));
         assertThat(cluster.fired()).filteredOn("I21"::equals).hasSizeGreaterThan(1);
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.image.Durability;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.simulation.check.BatchSeen;
 import io.varve.simulation.check.ClientEvents;
 import io.varve.simulation.check.Sending;
@@ -141,7 +141,7 @@ class SimulatedClientsTest {
         @Override
         public void acked(LogId id, long batchId, Sending sending, long baseOffset) {
             lines.add("acked " + id + " " + sending + " at " + baseOffset);
-            if (sending.acks() != Acks.NONE) {
+            if (sending.acks() != AckLevel.NONE) {
                 acked.add(sending);
                 offsets.computeIfAbsent(id, log -> new HashMap<>()).put(baseOffset, batchId);
             }

@@ -5,7 +5,7 @@ import io.varve.client.internal.producer.TopicView;
 import io.varve.metadata.image.CommandResult;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchHeader;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.AppendResult;
 import io.varve.replication.RejectReason;
 import io.varve.simulation.check.BatchId;
@@ -70,7 +70,7 @@ final class ToyNode implements NodeFront {
             known = BatchId.seen(batch, 0);
             shared.placed.put(batchId, known);
         }
-        if (request.acks() != Acks.NONE) {
+        if (request.acks() != AckLevel.NONE) {
             reply.answer(NodeErrors.of(new AppendResult.Appended(known.baseOffset(), -1, 0)));
         }
     }

@@ -23,7 +23,7 @@ import io.varve.metadata.machine.MetadataMachine;
 import io.varve.node.partition.ReplicaMetadata;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.InSyncProposal;
-import io.varve.replication.protocol.Members;
+import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.storage.LogId;
 import java.util.List;
@@ -123,7 +123,7 @@ final class Controller {
         return ReplicaMetadata.state(partition());
     }
 
-    Members members() {
+    NodeRegistry members() {
         return ReplicaMetadata.members(image);
     }
 }

@@ -3,7 +3,7 @@ package io.varve.simulation.conversation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,11 +32,11 @@ class ConversationsTest {
                 A batch with acks=all. It is pushed before the leader's own disk has it; what counts is only what is
                 flushed, at the leader too. When all three have flushed it, it is committed, and the producer hears of it.
                 The followers hear of it on the control stream, because there is nothing to append that could say so.""");
-        stage.produce(1, 3, Acks.ALL);
+        stage.produce(1, 3, AckLevel.ALL);
         stage.settle();
         stage.say("""
                 The next one says in passing what is committed.""");
-        stage.produce(1, 2, Acks.ALL);
+        stage.produce(1, 2, AckLevel.ALL);
         stage.settle();
         compare("normal-append", stage);
     }
@@ -49,7 +49,7 @@ class ConversationsTest {
         stage.say("""
                 Node 3 cannot be reached. While it is in the in-sync set, nothing is committed without it.""");
         stage.disconnect(1, 3);
-        stage.produce(1, 2, Acks.ALL);
+        stage.produce(1, 2, AckLevel.ALL);
         stage.settle();
         stage.say("""
                 After ten seconds node 1 asks for an in-sync set without it. With the answer the batch is committed.""");
@@ -57,7 +57,7 @@ class ConversationsTest {
         stage.say("""
                 More batches, which node 3 misses. Memory holds only the last two.""");
         for (int i = 0; i < 4; i++) {
-            stage.produce(1, 2, Acks.ALL);
+            stage.produce(1, 2, AckLevel.ALL);
             stage.settle();
         }
         stage.say("""
@@ -73,27 +73,27 @@ class ConversationsTest {
     void shouldCutWhatDivergedInTwoQuickElections() throws IOException {
         Stage stage = new Stage(MUCH);
         stage.begin();
-        stage.produce(1, 3, Acks.ALL);
+        stage.produce(1, 3, AckLevel.ALL);
         stage.settle();
         stage.lines().clear();
         stage.say("""
                 [0, 3) is committed. Node 1 is cut off and takes a batch that nobody else gets.""");
         stage.isolate(1);
-        stage.produce(1, 2, Acks.ALL);
+        stage.produce(1, 2, AckLevel.ALL);
         stage.settle();
         stage.say("""
                 Node 2 is elected. It is cut off before its first batch has reached node 3.""");
         stage.fence(1);
         stage.settle();
         stage.isolate(2);
-        stage.produce(2, 1, Acks.ALL);
+        stage.produce(2, 1, AckLevel.ALL);
         stage.settle();
         stage.say("""
                 Node 3 is elected, alone. With acks=leader it takes a batch, which is in none of the other logs. Nothing is
                 committed while fewer than two are in sync.""");
         stage.fence(2);
         stage.settle();
-        stage.produce(3, 4, Acks.LEADER);
+        stage.produce(3, 4, AckLevel.LEADER);
         stage.settle();
         stage.say("""
                 Node 1 reaches the others again, but not the controller yet. It believes that it leads; node 3 knows better,
@@ -122,7 +122,7 @@ class ConversationsTest {
     void shouldWaitForTheLastReplicaStanding() throws IOException {
         Stage stage = new Stage(MUCH);
         stage.begin();
-        stage.produce(1, 3, Acks.ALL);
+        stage.produce(1, 3, AckLevel.ALL);
         stage.settle();
         stage.lines().clear();
         stage.say("""
@@ -130,19 +130,19 @@ class ConversationsTest {
         stage.losePower(3);
         stage.fence(3);
         stage.settle();
-        stage.produce(1, 2, Acks.ALL);
+        stage.produce(1, 2, AckLevel.ALL);
         stage.settle();
         stage.say("""
                 Node 2 loses its power while a batch is under way. One in sync is too few: the batch is in a log, but nobody
                 knows what will become of it, and the next one is refused. Node 2 is eligible from now on: it holds all that
                 is committed.""");
         stage.node(2).process().holdDisk();
-        stage.produce(1, 1, Acks.ALL);
+        stage.produce(1, 1, AckLevel.ALL);
         stage.settle();
         stage.losePower(2);
         stage.fence(2);
         stage.settle();
-        stage.produce(1, 1, Acks.ALL);
+        stage.produce(1, 1, AckLevel.ALL);
         stage.settle();
         stage.say("""
                 Node 1 loses its power, too. Nobody leads. Nodes 1 and 2 are eligible, node 3 is not: [3, 5) was committed
@@ -170,7 +170,7 @@ class ConversationsTest {
     void shouldLoseNothingWhenAllRestart() throws IOException {
         Stage stage = new Stage(MUCH);
         stage.begin();
-        stage.produce(1, 3, Acks.ALL);
+        stage.produce(1, 3, AckLevel.ALL);
         stage.settle();
         stage.lines().clear();
         stage.say("""
@@ -178,7 +178,7 @@ class ConversationsTest {
         for (int id = 1; id <= 3; id++) {
             stage.node(id).process().holdDisk();
         }
-        stage.produce(1, 2, Acks.ALL);
+        stage.produce(1, 2, AckLevel.ALL);
         stage.settle();
         stage.losePower(1, 2, 3);
         stage.say("""
@@ -196,7 +196,7 @@ class ConversationsTest {
         stage.pass(500);
         stage.say("""
                 And on it goes.""");
-        stage.produce(3, 2, Acks.ALL);
+        stage.produce(3, 2, AckLevel.ALL);
         stage.settle();
         compare("restart-of-all", stage);
     }

@@ -5,7 +5,7 @@ import io.netty.buffer.Unpooled;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.InSyncProposal;
 import io.varve.storage.Chunk;
@@ -75,7 +75,7 @@ final class Stage {
     }
 
     /** Somebody sends a batch to the node. */
-    void produce(int node, int records, Acks acks) {
+    void produce(int node, int records, AckLevel acks) {
         heard(
                 "client -> " + node,
                 "",

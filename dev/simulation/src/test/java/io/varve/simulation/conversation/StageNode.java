@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.conversation;
 
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.InvariantException;
 import io.varve.replication.ReplicaSettings;
@@ -146,7 +146,7 @@ final class StageNode {
             }
         }
 
-        void append(Chunk chunk, Acks acks) {
+        void append(Chunk chunk, AckLevel acks) {
             turn(() -> replica.append(
                     new Append(
                             chunk,

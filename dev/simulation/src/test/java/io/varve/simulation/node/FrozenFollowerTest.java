@@ -56,7 +56,7 @@ class FrozenFollowerTest {
     private static int changes() {
         FaultPlan plan = plan();
         World world = new World(plan, new Trace());
-        Traffic traffic = new Traffic(world, world.operatorView());
+        ClientWorkload traffic = new ClientWorkload(world, world.operatorView());
         world.administration(traffic);
         InSyncCount count = new InSyncCount();
         world.begin();

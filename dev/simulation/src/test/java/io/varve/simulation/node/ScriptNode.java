@@ -5,7 +5,7 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
-import io.varve.replication.Acks;
+import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.InvariantException;
@@ -85,7 +85,7 @@ final class ScriptNode implements ReplicaPort {
                 .directBuffer(batch.remaining(), batch.remaining())
                 .writeBytes(batch));
         event(each -> each.append(
-                new Append(chunk, Acks.ALL, Append.ANY_EPOCH, Long.MAX_VALUE / 2, results::add), script.now, 1));
+                new Append(chunk, AckLevel.ALL, Append.ANY_EPOCH, Long.MAX_VALUE / 2, results::add), script.now, 1));
     }
 
     /** Of the record at that offset; 0 if there is none. */

@@ -5,7 +5,7 @@ import io.varve.cli.Units;
 import picocli.CommandLine.Option;
 
 /** {@code --throttle} of commands that move replicas. Confined to the thread of the command. */
-public final class Throttle {
+public final class ThrottleOption {
     @Option(
             names = "--throttle",
             paramLabel = "SIZE",

@@ -2,7 +2,7 @@
 package io.varve.replication;
 
 /** What an append waits for before its completion is called. */
-public enum Acks {
+public enum AckLevel {
     /** The kernel has it. The producer hears nothing; the completion still comes, so that memory can be accounted for. */
     NONE,
     /** The leader has it by the topic's durability: written or flushed. It is not yet visible to readers. */

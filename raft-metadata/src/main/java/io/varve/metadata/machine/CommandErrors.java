@@ -9,9 +9,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** Refusals that more than one command can meet. */
-final class Refusals {
+final class CommandErrors {
 
-    private Refusals() {}
+    private CommandErrors() {}
 
     /** Why a node may not speak under this epoch; empty if it may. */
     static Optional<MetadataError> notCurrent(MetadataImage image, BrokerRef ref) {

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Hands records to the program's listener, as often as its {@link Retry} says. <i>Thread-safe.</i> */
-public final class Handler<K, V> {
-    private static final Logger log = LoggerFactory.getLogger(Handler.class);
+public final class ListenerInvoker<K, V> {
+    private static final Logger log = LoggerFactory.getLogger(ListenerInvoker.class);
     private static final long MAX_PAUSE_NANOS = 60_000_000_000L;
     private static final long DEAD_LETTER_PAUSE_NANOS = 1_000_000_000;
 
@@ -31,7 +31,7 @@ public final class Handler<K, V> {
     private final LongAdder deadLettered = new LongAdder();
     private final LongAdder skipped = new LongAdder();
 
-    public Handler(Serde<K> keySerde, Serde<V> valueSerde, RecordListener<K, V> listener, Retry retry) {
+    public ListenerInvoker(Serde<K> keySerde, Serde<V> valueSerde, RecordListener<K, V> listener, Retry retry) {
         this.keySerde = keySerde;
         this.valueSerde = valueSerde;
         this.listener = listener;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.node.broker;
+package io.varve.node.registration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

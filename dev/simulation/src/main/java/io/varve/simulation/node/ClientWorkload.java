@@ -21,7 +21,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /** Who uses the simulated cluster: producers and consumers of two topics, one of each durability, and an administrator. */
-final class Traffic implements World.Administration {
+final class ClientWorkload implements World.Administration {
     private static final long MILLI = 1_000_000L;
     private static final int REPLICAS = 3;
     private static final int MAX_PARTITIONS = 6;
@@ -48,7 +48,7 @@ final class Traffic implements World.Administration {
     private final VoterTraffic voters;
     private int created;
 
-    Traffic(World world, OperatorView view) {
+    ClientWorkload(World world, OperatorView view) {
         this.world = world;
         this.view = view;
         this.random = world.random().stream("traffic");

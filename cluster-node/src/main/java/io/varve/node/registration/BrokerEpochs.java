@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.node.broker;
+package io.varve.node.registration;
 
 import io.varve.metadata.broker.RestartClaim;
 import io.varve.metadata.broker.RestartClaim.Marker;

@@ -4,7 +4,7 @@ package io.varve.replication.protocol;
 import java.util.OptionalLong;
 
 /** The nodes as this node's metadata has them at one index. *Immutable.* */
-public interface Members {
+public interface NodeRegistry {
     /** Of the metadata that this is. */
     long metadataIndex();
 

@@ -39,11 +39,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The calls of the security service, see {@code security_service.proto}. <i>Thread-safe.</i> */
-public final class SecurityMessages {
+public final class AccessMessages {
 
     private final MessageCalls calls;
 
-    public SecurityMessages(ClientContext context) {
+    public AccessMessages(ClientContext context) {
         this.calls = new MessageCalls(context);
     }
 

@@ -25,10 +25,11 @@ import java.util.Map;
  * @param unset names of those that go back to their defaults
  * @param dryRun only looks whether it would work
  */
-public record ConfigChanges(List<String> topics, Map<String, String> set, List<String> unset, boolean dryRun) {
+public record ConfigChangeRequest(List<String> topics, Map<String, String> set, List<String> unset, boolean dryRun) {
 
     /** @param assignments as {@code KEY=VALUE} */
-    public static ConfigChanges of(List<String> topics, List<String> assignments, List<String> unset, boolean dryRun) {
+    public static ConfigChangeRequest of(
+            List<String> topics, List<String> assignments, List<String> unset, boolean dryRun) {
         Map<String, String> set = new LinkedHashMap<>();
         for (String assignment : assignments) {
             int equals = assignment.indexOf('=');
@@ -41,7 +42,7 @@ public record ConfigChanges(List<String> topics, Map<String, String> set, List<S
                 throw CommandFailure.usage(name + " is set twice", "say it once");
             }
         }
-        return new ConfigChanges(topics, set, unset, dryRun);
+        return new ConfigChangeRequest(topics, set, unset, dryRun);
     }
 
     /** Makes them, prints what has changed, and returns the exit code. */
