@@ -25,6 +25,10 @@
       <artifactId>varve-proto</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.varve</groupId>
+      <artifactId>varve-storage</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.apache.ratis</groupId>
       <artifactId>ratis-server</artifactId>
     </dependency>

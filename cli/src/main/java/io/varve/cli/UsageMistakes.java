@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli;
 
+import io.varve.proto.NearestName;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -58,7 +59,7 @@ final class UsageMistakes {
             return CommandFailure.usage(
                     "'" + word + "' is one argument too many for " + name, "see " + name + " --help");
         }
-        Optional<String> meant = Nearest.of(wrong, known)
+        Optional<String> meant = NearestName.of(wrong, known)
                 .map(nearest -> "did you mean " + (option ? nearest : name + " " + nearest) + "?");
         return CommandFailure.usage(
                 "'" + wrong + "' is not " + (option ? "an option" : "a command") + " of " + name,

@@ -35,7 +35,7 @@ class ArchitectureTest {
             Map.entry("transport", List.of("proto")),
             Map.entry("storage", List.of("record")),
             Map.entry("replication", List.of("loop", "record", "storage", "transport")),
-            Map.entry("metadata", List.of("loop", "proto")),
+            Map.entry("metadata", List.of("loop", "proto", "storage")),
             Map.entry("coordinator", List.of("loop", "proto", "record")),
             Map.entry("group", List.of("loop", "proto", "record", "coordinator")),
             Map.entry(
@@ -169,6 +169,18 @@ class ArchitectureTest {
                 .accessTargetWhere(READS_CLOCK_OR_CHANCE)
                 .allowEmptyShould(true)
                 .because("time and randomness reach a core as fields of events, so that a run can be repeated"));
+    }
+
+    @Test
+    void shouldKeepLogsOutOfTheMetadata() {
+        check(noClasses()
+                .that()
+                .resideInAPackage(packageOf("metadata"))
+                .should()
+                .dependOnClassesThat(resideInAPackage(packageOf("storage"))
+                        .and(not(resideInAPackage("io.varve.storage.file..")))
+                        .and(not(JavaClass.Predicates.simpleName("Durability"))))
+                .because("the metadata shares only small files and the Durability type with storage"));
     }
 
     @Test

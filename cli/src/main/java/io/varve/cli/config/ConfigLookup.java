@@ -4,8 +4,8 @@ package io.varve.cli.config;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
-import io.varve.cli.Nearest;
 import io.varve.client.internal.messages.ConfigMessages;
+import io.varve.proto.NearestName;
 import io.varve.proto.v1.ConfigValue;
 import io.varve.proto.v1.TopicConfigs;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ final class ConfigLookup {
         for (String name : wanted) {
             if (!known.contains(name)) {
                 problems.add("there is no " + what + " " + name
-                        + Nearest.of(name, known)
+                        + NearestName.of(name, known)
                                 .map(nearest -> ", did you mean " + nearest + "?")
                                 .orElse(""));
             }

@@ -3,6 +3,7 @@ package io.varve.node.config;
 
 import io.varve.group.GroupSettings;
 import io.varve.node.config.SecurityConfig.ConsoleClients;
+import io.varve.proto.NearestName;
 import io.varve.proto.UserPath;
 import io.varve.transport.PeerTls;
 import java.io.IOException;
@@ -194,7 +195,7 @@ public final class ConfigReader {
                         .formatted(
                                 setting.name(),
                                 setting.origin(),
-                                NearestName.of(name, topicDefaults.names())
+                                NearestName.ofSetting(name, topicDefaults.names())
                                         .map(near -> "; did you mean " + TOPIC_DEFAULT + near + "?")
                                         .orElse("")));
             } else if (!topicDefaults.problem(name, setting.text()).isEmpty()) {

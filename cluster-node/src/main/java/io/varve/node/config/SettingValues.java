@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
+import io.varve.proto.NearestName;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -116,7 +117,7 @@ final class SettingValues {
         for (RawSetting setting : given.values()) {
             if (!taken.contains(setting.name())) {
                 String name = INDEX.matcher(setting.name()).replaceAll("[]");
-                String meant = NearestName.of(name, knownNames)
+                String meant = NearestName.ofSetting(name, knownNames)
                         .map(near -> "; did you mean " + near + "?")
                         .orElse("");
                 problem("%s is not a setting (in %s)%s".formatted(setting.name(), setting.origin(), meant));

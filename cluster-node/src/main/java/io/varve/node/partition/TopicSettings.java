@@ -6,7 +6,6 @@ import io.varve.metadata.topic.TopicConfigs;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.TimestampBounds;
 import io.varve.storage.CompactionSettings;
-import io.varve.storage.Durability;
 import io.varve.storage.LogSettings;
 import java.time.Duration;
 import java.util.SortedMap;
@@ -29,7 +28,7 @@ public record TopicSettings(UUID topicId, SortedMap<String, String> configs, Log
         boolean deleted = TopicConfigs.isDeleted(topic);
         long segmentMillis = TopicConfigs.number(topic, TopicConfigs.SEGMENT_MS);
         return new LogSettings(
-                durability(topic),
+                topic.durability(),
                 (int) TopicConfigs.number(topic, TopicConfigs.SEGMENT_BYTES),
                 // only sealed segments are compacted
                 Duration.ofMillis(
@@ -53,19 +52,12 @@ public record TopicSettings(UUID topicId, SortedMap<String, String> configs, Log
     private static ReplicaSettings replica(TopicImage topic, int nodeId) {
         return new ReplicaSettings(
                 nodeId,
-                durability(topic),
+                topic.durability(),
                 TopicConfigs.value(topic, TopicConfigs.MESSAGE_TIMESTAMP_TYPE).equals("LogAppendTime"),
                 new TimestampBounds(
                         TopicConfigs.number(topic, TopicConfigs.MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
                         TopicConfigs.number(topic, TopicConfigs.MESSAGE_TIMESTAMP_AFTER_MAX_MS)),
                 (int) TopicConfigs.number(topic, TopicConfigs.MAX_MESSAGE_BYTES),
                 ReplicaSettings.DEFAULT_STAGED_BYTES_MAX);
-    }
-
-    private static Durability durability(TopicImage topic) {
-        return switch (topic.durability()) {
-            case FLUSHED -> Durability.FLUSHED;
-            case WRITTEN -> Durability.WRITTEN;
-        };
     }
 }

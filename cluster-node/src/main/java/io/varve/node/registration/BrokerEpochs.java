@@ -4,6 +4,7 @@ package io.varve.node.registration;
 import io.varve.metadata.broker.RestartClaim;
 import io.varve.metadata.broker.RestartClaim.Marker;
 import io.varve.storage.file.FileStore;
+import io.varve.storage.file.SmallFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -20,14 +21,18 @@ public final class BrokerEpochs {
 
     private static final String VERSION = "v1";
 
-    private final LineFile epochFile;
-    private final LineFile cleanFile;
+    private final FileStore files;
+    private final Path dataDirectory;
+    private final Path epochFile;
+    private final Path cleanFile;
     private final UUID directoryId;
     private boolean provable;
 
     public BrokerEpochs(FileStore files, Path dataDirectory, UUID directoryId) {
-        this.epochFile = new LineFile(files, dataDirectory.resolve("broker-epoch"));
-        this.cleanFile = new LineFile(files, dataDirectory.resolve("clean-stop"));
+        this.files = files;
+        this.dataDirectory = dataDirectory;
+        this.epochFile = dataDirectory.resolve("broker-epoch");
+        this.cleanFile = dataDirectory.resolve("clean-stop");
         this.directoryId = directoryId;
     }
 
@@ -37,14 +42,17 @@ public final class BrokerEpochs {
     }
 
     public void store(long brokerEpoch) throws IOException {
-        epochFile.write(text(brokerEpoch));
+        SmallFile.replaceLine(files, epochFile, text(brokerEpoch));
         provable = true;
     }
 
     /** Whether the node stopped cleanly under the stored epoch. The proof is gone afterwards. */
     public boolean takeCleanStop() throws IOException {
         long clean = epochOf(cleanFile);
-        cleanFile.delete();
+        if (files.exists(cleanFile)) {
+            files.delete(cleanFile);
+            files.forceDirectory(dataDirectory);
+        }
         Optional<Marker> marker = clean > 0 ? Optional.of(new Marker(clean, directoryId)) : Optional.empty();
         provable = RestartClaim.of(stored(), directoryId, marker).clean();
         return provable;
@@ -57,7 +65,7 @@ public final class BrokerEpochs {
     public void noteCleanStop() throws IOException {
         long epoch = stored();
         if (epoch > 0 && provable) {
-            cleanFile.write(text(epoch));
+            SmallFile.replaceLine(files, cleanFile, text(epoch));
         }
     }
 
@@ -65,8 +73,8 @@ public final class BrokerEpochs {
         return VERSION + " " + directoryId + " " + brokerEpoch;
     }
 
-    private long epochOf(LineFile file) throws IOException {
-        Optional<String> text = file.read();
+    private long epochOf(Path file) throws IOException {
+        Optional<String> text = SmallFile.readLine(files, file);
         String prefix = VERSION + " " + directoryId + " ";
         if (text.isEmpty() || !text.get().startsWith(prefix)) {
             return 0;

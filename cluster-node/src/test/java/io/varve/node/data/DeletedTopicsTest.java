@@ -3,12 +3,12 @@ package io.varve.node.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.metadata.image.Durability;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.MetadataRecord.ProducerIdsRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
+import io.varve.storage.Durability;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;

@@ -7,6 +7,7 @@ import io.varve.metadata.access.Hidden;
 import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.UserImage;
+import io.varve.storage.Durability;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.image;
 
+import io.varve.storage.Durability;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

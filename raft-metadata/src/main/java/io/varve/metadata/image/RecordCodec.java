@@ -25,6 +25,7 @@ import io.varve.proto.metadata.v1.PartitionMove;
 import io.varve.proto.metadata.v1.ReplicaRef;
 import io.varve.proto.metadata.v1.TopicConfig;
 import io.varve.proto.metadata.v1.TopicDurability;
+import io.varve.storage.Durability;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -4,6 +4,7 @@ package io.varve.metadata.image;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.topic.TopicNames;
+import io.varve.storage.Durability;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

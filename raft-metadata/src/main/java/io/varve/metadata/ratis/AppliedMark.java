@@ -30,7 +30,7 @@ final class AppliedMark {
     /** The last entry that is known to have been applied; -1 for none, also when the note itself is damaged. */
     static long read(Path group) throws IOException {
         try {
-            return CheckedFile.read(group, NAME)
+            return RaftFiles.read(group, NAME)
                     .map(values -> Long.parseLong(values.getOrDefault(INDEX, "")))
                     .orElse(NONE);
         } catch (RaftStartException | NumberFormatException e) {
@@ -42,7 +42,7 @@ final class AppliedMark {
     /** Durable when it returns. */
     void note(long index) throws IOException {
         if (index > noted) {
-            CheckedFile.write(group, NAME, Map.of(INDEX, Long.toString(index)));
+            RaftFiles.write(group, NAME, Map.of(INDEX, Long.toString(index)));
             noted = index;
         }
     }

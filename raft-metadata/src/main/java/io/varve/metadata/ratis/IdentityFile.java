@@ -25,12 +25,12 @@ final class IdentityFile {
         values.put("disk.id", Uuids.toText(format.diskId()));
         values.put("voters", format.voters().stream().map(VoterId::toString).collect(Collectors.joining(",")));
         format.joinedAs().ifPresent(id -> values.put("joined.as", Uuids.toText(id)));
-        CheckedFile.write(directory, NAME, values);
+        RaftFiles.write(directory, NAME, values);
     }
 
     /** Empty if there is no such file. */
     static Optional<RaftFormat> read(Path directory) throws IOException {
-        var found = CheckedFile.read(directory, NAME);
+        var found = RaftFiles.read(directory, NAME);
         if (found.isEmpty()) {
             return Optional.empty();
         }
@@ -46,7 +46,7 @@ final class IdentityFile {
                     Uuids.fromText(values.getOrDefault("disk.id", "")),
                     Optional.ofNullable(values.get("joined.as")).map(Uuids::fromText)));
         } catch (IllegalArgumentException e) {
-            throw CheckedFile.damaged(directory.resolve(NAME), String.valueOf(e.getMessage()));
+            throw RaftFiles.damaged(directory.resolve(NAME), String.valueOf(e.getMessage()));
         }
     }
 

@@ -32,11 +32,11 @@ final class LogNames {
         if (changed.equals(durable)) {
             return;
         }
-        CheckedFile.forceDirectory(directory);
+        RaftFiles.forceDirectory(directory);
         if (!reachable) {
             for (var above : List.of(
                     directory.resolveSibling(""), directory.resolveSibling("").resolveSibling(""))) {
-                CheckedFile.forceDirectory(above);
+                RaftFiles.forceDirectory(above);
             }
             reachable = true;
         }

@@ -164,7 +164,7 @@ final class LogTailCheck {
                 segment.force();
             }
         }
-        CheckedFile.forceDirectory(directory.current());
+        RaftFiles.forceDirectory(directory.current());
     }
 
     /** The index of the newest good snapshot; the bad ones are to be put aside, so that it is used. */

@@ -77,7 +77,7 @@ final class MetaSnapshots extends SimpleStateMachineStorage {
         for (var one : List.of(file, md5(file))) { // without its checksum a snapshot counts for nothing
             Files.move(one, snapshots.resolve(one.getFileName()), StandardCopyOption.REPLACE_EXISTING);
         }
-        CheckedFile.forceDirectory(snapshots);
+        RaftFiles.forceDirectory(snapshots);
     }
 
     private Optional<Path> newestReceived() throws IOException {
@@ -112,7 +112,7 @@ final class MetaSnapshots extends SimpleStateMachineStorage {
                 FileUtils.deleteFully(one);
             }
         }
-        CheckedFile.forceDirectory(snapshots.resolveSibling(""));
+        RaftFiles.forceDirectory(snapshots.resolveSibling(""));
     }
 
     private static List<Path> beside(Path snapshots) throws IOException {

@@ -148,7 +148,7 @@ final class MetaStateMachine extends BaseStateMachine {
         }
         var md5 = MD5FileUtil.computeAndSaveMd5ForFile(file);
         // Ratis purges the log up to this index: after a power loss the names must be there.
-        CheckedFile.forceDirectory(directory.snapshots());
+        RaftFiles.forceDirectory(directory.snapshots());
         storage.updateLatestSnapshot(
                 new SingleFileSnapshotInfo(new FileInfo(file.toPath(), md5), last.getTerm(), last.getIndex()));
         snapshotImageIndex = image.index();

@@ -269,7 +269,7 @@ public final class RaftDirectory implements Closeable {
     /** So many others have noted this disk. */
     public void markNoted() throws IOException {
         if (!wasNoted()) {
-            CheckedFile.replace(directory, NOTED, "");
+            RaftFiles.replace(directory, NOTED, "");
         }
     }
 
@@ -293,7 +293,7 @@ public final class RaftDirectory implements Closeable {
      * start those that know may be down.
      */
     public void noteLaterLife(long life) throws IOException {
-        CheckedFile.write(
+        RaftFiles.write(
                 directory,
                 LIFE,
                 Map.of(
@@ -306,7 +306,7 @@ public final class RaftDirectory implements Closeable {
     }
 
     private long lifeOr(String key, long missing) throws IOException {
-        return CheckedFile.read(directory, LIFE)
+        return RaftFiles.read(directory, LIFE)
                 .map(values -> values.get(key))
                 .map(Long::parseLong)
                 .orElse(missing);
@@ -322,13 +322,13 @@ public final class RaftDirectory implements Closeable {
             return last;
         }
         long next = VoterLife.after(last, ThreadLocalRandom.current().nextInt());
-        CheckedFile.write(directory, LIFE, Map.of(LIFE, Long.toString(next), ADMITTED, Long.toString(last)));
+        RaftFiles.write(directory, LIFE, Map.of(LIFE, Long.toString(next), ADMITTED, Long.toString(last)));
         return next;
     }
 
     /** This voter takes part with this life, the last one that it began or that others know of it. */
     public void admitLife(long life) throws IOException {
-        CheckedFile.write(directory, LIFE, Map.of(LIFE, Long.toString(life), ADMITTED, Long.toString(life)));
+        RaftFiles.write(directory, LIFE, Map.of(LIFE, Long.toString(life), ADMITTED, Long.toString(life)));
     }
 
     /** From now on this voter does not start before a {@link #rebuild}. */
@@ -382,8 +382,8 @@ public final class RaftDirectory implements Closeable {
     /** From now on a missing log is a lost log. Idempotent. */
     void markStarted() throws IOException {
         if (firstStart()) {
-            CheckedFile.forceDirectory(directory);
-            CheckedFile.replace(directory, EVER_STARTED, "");
+            RaftFiles.forceDirectory(directory);
+            RaftFiles.replace(directory, EVER_STARTED, "");
         }
     }
 

@@ -37,7 +37,7 @@ final class RaftRebuild {
 
     /** From now on the voter does not start without it. */
     static void want(RaftDirectory directory) throws IOException {
-        CheckedFile.replace(directory.root(), UNFINISHED, "");
+        RaftFiles.replace(directory.root(), UNFINISHED, "");
     }
 
     static boolean hasBegun(RaftDirectory directory) throws IOException {
@@ -47,12 +47,12 @@ final class RaftRebuild {
 
     static void cancel(RaftDirectory directory) throws IOException {
         Files.deleteIfExists(directory.root().resolve(UNFINISHED));
-        CheckedFile.forceDirectory(directory.root());
+        RaftFiles.forceDirectory(directory.root());
     }
 
     /** @param voters at the image's last entry or later; {@link VoterSet#NONE} if they never changed */
     void run(MetadataImage image, VoterSet voters, long life) throws IOException {
-        CheckedFile.replace(directory.root(), UNFINISHED, BEGUN);
+        RaftFiles.replace(directory.root(), UNFINISHED, BEGUN);
         Files.createDirectories(directory.current());
         Files.createDirectories(directory.snapshots());
         for (var file : files(directory.current(), "log_")) {
@@ -65,22 +65,22 @@ final class RaftRebuild {
         writeSnapshot(image);
         writeVoters(voters);
         writeVote(image.term());
-        CheckedFile.forceDirectory(directory.current().resolveSibling("."));
+        RaftFiles.forceDirectory(directory.current().resolveSibling("."));
         directory.admitLife(life);
         cancel(directory);
     }
 
     private void writeSnapshot(MetadataImage image) throws IOException {
         var name = SimpleStateMachineStorage.getSnapshotFileName(image.term(), image.index());
-        CheckedFile.replace(directory.snapshots(), name, SnapshotCodec.encode(image));
+        RaftFiles.replace(directory.snapshots(), name, SnapshotCodec.encode(image));
         MD5FileUtil.computeAndSaveMd5ForFile(directory.snapshots().resolve(name).toFile());
-        CheckedFile.forceDirectory(directory.snapshots());
+        RaftFiles.forceDirectory(directory.snapshots());
     }
 
     /** What the log that is gone said of them may be long over: with these it could elect a leader of its own. */
     private void writeVoters(VoterSet voters) throws IOException {
         if (voters.isKnown()) {
-            CheckedFile.replace(directory.current(), CONFIGURATION, VoterPeers.entry(voters));
+            RaftFiles.replace(directory.current(), CONFIGURATION, VoterPeers.entry(voters));
             directory.noteVoters(voters);
         }
     }
@@ -96,7 +96,7 @@ final class RaftRebuild {
         }
         if (Long.parseLong(known.getProperty("term", "0")) < term) {
             var text = "term=" + term + "\nvotedFor=" + directory.voterName() + "\n";
-            CheckedFile.replace(directory.current(), META, text.getBytes(StandardCharsets.UTF_8));
+            RaftFiles.replace(directory.current(), META, text.getBytes(StandardCharsets.UTF_8));
         }
     }
 

@@ -44,7 +44,7 @@ final class Standings {
     }
 
     static Standings open(Path directory) throws IOException {
-        return new Standings(directory, CheckedFile.read(directory, NAME).orElseGet(TreeMap::new));
+        return new Standings(directory, RaftFiles.read(directory, NAME).orElseGet(TreeMap::new));
     }
 
     /** How many of the other voters must have noted a disk: all but one fewer than may fail. */
@@ -75,7 +75,7 @@ final class Standings {
             next.put(LIFE + voter, Long.toString(life));
         }
         if (!next.equals(values)) {
-            CheckedFile.write(directory, NAME, next);
+            RaftFiles.write(directory, NAME, next);
             values.putAll(next);
         }
         return Note.NOTED;

@@ -21,7 +21,7 @@ public final class VoterFile {
 
     /** {@link VoterSet#NONE} if it never heard of any. */
     public static VoterSet read(Path directory) throws IOException {
-        var found = CheckedFile.read(directory, NAME);
+        var found = RaftFiles.read(directory, NAME);
         if (found.isEmpty()) {
             return VoterSet.NONE;
         }
@@ -35,7 +35,7 @@ public final class VoterFile {
             }
             return new VoterSet(Long.parseLong(String.valueOf(index)), voters);
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-            throw CheckedFile.damaged(directory.resolve(NAME), String.valueOf(e.getMessage()));
+            throw RaftFiles.damaged(directory.resolve(NAME), String.valueOf(e.getMessage()));
         }
     }
 
@@ -44,6 +44,6 @@ public final class VoterFile {
         var values = new TreeMap<String, String>();
         values.put(INDEX, Long.toString(set.index()));
         set.voters().forEach(voter -> values.put(voter.name(), voter.raft() + " " + voter.peer()));
-        CheckedFile.write(directory, NAME, values);
+        RaftFiles.write(directory, NAME, values);
     }
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.topic;
 
-import io.varve.metadata.image.Durability;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.topic.ConfigKey.OneOf;
 import io.varve.metadata.topic.ConfigKey.ReplicaList;
 import io.varve.metadata.topic.ConfigKey.WholeNumber;
+import io.varve.storage.Durability;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

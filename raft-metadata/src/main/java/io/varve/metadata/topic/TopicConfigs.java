@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.topic;
 
-import io.varve.metadata.image.Durability;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.ConfigKey.OneOf;
 import io.varve.metadata.topic.ConfigKey.Ratio;
 import io.varve.metadata.topic.ConfigKey.WholeNumber;
 import io.varve.metadata.topic.ConfigKey.WordList;
+import io.varve.storage.Durability;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

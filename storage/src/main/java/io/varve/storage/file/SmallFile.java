@@ -1,20 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.file;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.varve.storage.file.FileStore.Mode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * A file that is replaced as a whole, so that at any moment, also after a power loss, either the old or the new one is there (P35).
+ * A file that is replaced as a whole, so that either the old or the new content is there at any moment, even after a power loss (P35). A replacement is
+ * durable when the call returns. There are three formats, each with a CRC32C. The text formats write it as eight hexadecimal digits.
+ *
+ * <ul>
+ *   <li>Line: {@code TEXT CRC} and a newline.
+ *   <li>Properties: {@code version=1}, lines of {@code key=value}, and {@code crc32c=CRC} of all preceding lines.
+ *   <li>Binary, as follows.
+ * </ul>
  *
  * <pre>
- * 0   magic    int64   what the file is, with its version
+ * 0   magic    int64   the file's type and version
  * 8   length   int32   of the content
- * 12  crc      uint32  CRC32C of everything before it and of the content
+ * 12  crc      uint32  of the preceding fields and the content
  * 16  content
  * </pre>
  */
@@ -22,10 +34,21 @@ public final class SmallFile {
     private static final int LENGTH_AT = Long.BYTES;
     private static final int CRC_AT = LENGTH_AT + Integer.BYTES;
     private static final int CONTENT_AT = CRC_AT + Integer.BYTES;
+    private static final String VERSION = "1";
+    private static final String CRC_KEY = "crc32c=";
+
+    /** A properties file cannot be trusted. The message says why, without the path. */
+    public static final class DamagedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        DamagedException(String why) {
+            super(why);
+        }
+    }
 
     private SmallFile() {}
 
-    /** Durable when it returns: written beside the old one, flushed, renamed over it, and the directory flushed. */
+    /** Writes the binary format. */
     public static void replace(FileStore files, Path path, long magic, ByteBuffer content) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(CONTENT_AT + content.remaining());
         bytes.putLong(magic).putInt(content.remaining()).putInt(0).put(content.duplicate());
@@ -33,7 +56,7 @@ public final class SmallFile {
         replaceRaw(files, path, bytes);
     }
 
-    /** {@link #replace} for a file of another shape. */
+    /** Writes these bytes to a temporary file, flushes it, renames it over the old one, and flushes the directory. */
     public static void replaceRaw(FileStore files, Path path, ByteBuffer bytes) throws IOException {
         Path temporary = path.resolveSibling(path.getFileName() + ".tmp");
         try (StoreFile file = files.open(temporary, Mode.REPLACE)) {
@@ -47,7 +70,7 @@ public final class SmallFile {
         }
     }
 
-    /** The content; empty if the file is absent, empty, torn, damaged or something else. */
+    /** Returns the content of a binary file, or empty if the file is absent, damaged or of another type. */
     public static Optional<ByteBuffer> read(FileStore files, Path path, long magic) throws IOException {
         if (!files.exists(path)) {
             return Optional.empty();
@@ -60,13 +83,64 @@ public final class SmallFile {
         return whole ? Optional.of(bytes.position(CONTENT_AT).slice()) : Optional.empty();
     }
 
-    /** Everything in a file that is small. */
+    /** Returns all bytes of the file. */
     public static ByteBuffer readRaw(FileStore files, Path path) throws IOException {
         try (StoreFile file = files.open(path, Mode.READ)) {
             ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
             file.read(bytes, 0);
             return bytes.flip();
         }
+    }
+
+    public static void replaceLine(FileStore files, Path path, String text) throws IOException {
+        replaceRaw(files, path, UTF_8.encode(text + " " + crc(text) + "\n"));
+    }
+
+    /** Returns the text of a line file, or empty if the file is absent or damaged. */
+    public static Optional<String> readLine(FileStore files, Path path) throws IOException {
+        String line = files.exists(path)
+                ? UTF_8.decode(readRaw(files, path)).toString().strip()
+                : "";
+        String text = line.substring(0, Math.max(0, line.lastIndexOf(' ')));
+        return line.equals(text + " " + crc(text)) ? Optional.of(text) : Optional.empty();
+    }
+
+    /** Writes the values in the map's order. */
+    public static void replaceProperties(FileStore files, Path path, Map<String, String> values) throws IOException {
+        StringBuilder lines = new StringBuilder("version=" + VERSION + "\n");
+        values.forEach((key, value) -> lines.append(key + "=" + value + "\n"));
+        replaceRaw(files, path, UTF_8.encode(lines + CRC_KEY + crc(lines.toString()) + "\n"));
+    }
+
+    /**
+     * Returns the values of a properties file, or empty if the file is absent.
+     *
+     * @throws DamagedException if its CRC is wrong or its version is unknown
+     */
+    public static Optional<Map<String, String>> readProperties(FileStore files, Path path) throws IOException {
+        if (!files.exists(path)) {
+            return Optional.empty();
+        }
+        String text = UTF_8.decode(readRaw(files, path)).toString();
+        String lines = text.substring(0, Math.max(0, text.lastIndexOf(CRC_KEY)));
+        if (!text.equals(lines + CRC_KEY + crc(lines) + "\n")) {
+            throw new DamagedException("its CRC is wrong");
+        }
+        Map<String, String> values = new TreeMap<>();
+        lines.lines().forEach(line -> {
+            int equals = line.indexOf('=');
+            values.put(line.substring(0, Math.max(equals, 0)), line.substring(equals + 1));
+        });
+        if (!VERSION.equals(values.remove("version"))) {
+            throw new DamagedException("its version is not " + VERSION + ", which is what this software knows");
+        }
+        return Optional.of(values);
+    }
+
+    private static String crc(String text) {
+        CRC32C crc = new CRC32C();
+        crc.update(text.getBytes(UTF_8));
+        return HexFormat.of().toHexDigits((int) crc.getValue());
     }
 
     private static int crc(ByteBuffer bytes) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
-import io.varve.metadata.image.Durability;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import java.util.HashMap;
 import java.util.List;

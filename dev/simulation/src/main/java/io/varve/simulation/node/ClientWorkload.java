@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
-import io.varve.metadata.image.Durability;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
@@ -13,6 +12,7 @@ import io.varve.simulation.client.SimOperator;
 import io.varve.simulation.client.SimProducer;
 import io.varve.simulation.engine.Fault;
 import io.varve.simulation.engine.SimRandom;
+import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,6 @@
 package io.varve.simulation.check;
 
 import io.varve.metadata.image.BrokerImage;
-import io.varve.metadata.image.Durability;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
@@ -13,6 +12,7 @@ import io.varve.metadata.image.PartitionImage.Assignment;
 import io.varve.metadata.image.PartitionImage.InSync;
 import io.varve.metadata.image.PartitionImage.Leadership;
 import io.varve.replication.AckLevel;
+import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
-import io.varve.metadata.image.Durability;
 import io.varve.replication.producer.ProducerStates;
+import io.varve.storage.Durability;
 import io.varve.storage.EpochEntry;
 import java.util.ArrayList;
 import java.util.List;
@@ -96,8 +96,8 @@ final class FakeReplica implements ReplicaView {
     }
 
     @Override
-    public io.varve.storage.Durability durability() {
-        return io.varve.storage.Durability.valueOf(durability.name());
+    public Durability durability() {
+        return durability;
     }
 
     @Override

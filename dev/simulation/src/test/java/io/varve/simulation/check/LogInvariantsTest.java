@@ -4,8 +4,8 @@ package io.varve.simulation.check;
 import static io.varve.simulation.check.FakeCluster.LOG;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.metadata.image.Durability;
 import io.varve.replication.AckLevel;
+import io.varve.storage.Durability;
 import io.varve.storage.EpochEntry;
 import java.util.List;
 import org.junit.jupiter.api.Test;

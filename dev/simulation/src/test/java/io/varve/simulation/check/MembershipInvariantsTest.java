@@ -5,9 +5,9 @@ import static io.varve.simulation.check.FakeCluster.LOG;
 import static io.varve.simulation.check.FakeCluster.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.metadata.image.Durability;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
 import io.varve.replication.AckLevel;
+import io.varve.storage.Durability;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

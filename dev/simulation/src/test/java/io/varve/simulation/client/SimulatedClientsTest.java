@@ -3,12 +3,12 @@ package io.varve.simulation.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.metadata.image.Durability;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.replication.AckLevel;
 import io.varve.simulation.check.BatchSeen;
 import io.varve.simulation.check.ClientEvents;
 import io.varve.simulation.check.Sending;
+import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -4,12 +4,12 @@ package io.varve.kafka.records;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.image.BrokerImage;
-import io.varve.metadata.image.Durability;
 import io.varve.metadata.image.Endpoint;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.storage.Durability;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.UUID;

@@ -4,10 +4,10 @@ package io.varve.kafka.topics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.varve.metadata.image.Durability;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.TopicConfigChange;
+import io.varve.storage.Durability;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

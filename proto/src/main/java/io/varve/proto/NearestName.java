@@ -1,24 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.cli;
+package io.varve.proto;
 
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** Finds what a mistyped word was meant to be. Stateless. */
-public final class Nearest {
-    private Nearest() {}
+/** Finds the name that a mistyped word probably means. Stateless. */
+public final class NearestName {
+    private NearestName() {}
 
-    /** The candidate with the fewest edits, if it is near enough to be a typing mistake or begins with the word. */
+    /** Returns the closest candidate that differs in at most a third of the word, or that starts with the word. */
     public static Optional<String> of(String word, Collection<String> candidates) {
+        return within(Math.max(1, word.length() / 3), word, candidates);
+    }
+
+    /** Like {@link #of}, but half of the name may differ, because a whole segment of a dotted name is often wrong. */
+    public static Optional<String> ofSetting(String name, Collection<String> candidates) {
+        return within(Math.max(2, name.length() / 2), name, candidates);
+    }
+
+    private static Optional<String> within(int maxEdits, String word, Collection<String> candidates) {
         return candidates.stream()
-                .filter(candidate -> edits(word, candidate) <= Math.max(1, word.length() / 3)
-                        || (word.length() >= 2 && candidate.startsWith(word)))
+                .filter(candidate ->
+                        edits(word, candidate) <= maxEdits || (word.length() >= 2 && candidate.startsWith(word)))
                 .min(Comparator.comparingInt((String candidate) -> edits(word, candidate))
                         .thenComparing(Comparator.naturalOrder()));
     }
 
-    /** Insertions, deletions, replacements and swaps of neighbours between two words. */
+    /** Counts the insertions, deletions, replacements and swaps of adjacent characters between two words. */
     static int edits(String a, String b) {
         int[][] cost = new int[a.length() + 1][b.length() + 1];
         for (int i = 0; i <= a.length(); i++) {
