@@ -57,8 +57,8 @@ class FollowerSessionTest {
 
     @Test
     void shouldCutAFollowerWhereItsLogLeavesTheLeaders() {
-        stage.log.write(1, 4, 4);
-        stage.log.write(2, 2);
+        stage.log.preload(1, 4, 4);
+        stage.log.preload(2, 2);
         stage.lead(List.of(1, 2, 3)).links(2);
         stage.state(2, 12, 6, new EpochEntry(1, 0));
         assertThat(stage.said).containsExactly("2 DATA Open 1 to 20", "2 DATA Truncate 1 to 8");
@@ -66,14 +66,14 @@ class FollowerSessionTest {
 
     @Test
     void shouldTruncateAlsoWhenNothingIsToBeCut() {
-        stage.log.write(1, 4);
+        stage.log.preload(1, 4);
         stage.lead(List.of(1, 2, 3)).links(2).state(2, 4, 4, new EpochEntry(1, 0));
         assertThat(stage.said).contains("2 DATA Truncate 1 to 4");
     }
 
     @Test
     void shouldAskForOlderEpochsWhenAPageDoesNotTell() {
-        stage.log.write(1, 4, 4);
+        stage.log.preload(1, 4, 4);
         stage.lead(List.of(1, 2, 3)).links(2);
         stage.answer(
                 2,
@@ -86,20 +86,20 @@ class FollowerSessionTest {
 
     @Test
     void shouldHaveAnEmptyLogBeginAnewWhereTheLeadersStartHasMovedMeanwhile() {
-        stage.log.write(1, 4, 4);
+        stage.log.preload(1, 4, 4);
         stage.lead(EPOCH, List.of(1), 1).links(2);
-        stage.log.logStartOffset = 4;
+        stage.log.start = 4;
         stage.answer(
                 2, new ReplicaMessage.State(LeaderStage.ID, EPOCH, 1, 20, 4, 4, 4, new EpochPage(List.of(), 4, true)));
-        stage.log.logStartOffset = 8; // while the producers for it are looked up, which are as of there then
-        stage.log.starts.remove().run();
+        stage.log.start = 8; // while the producers for it are looked up, which are as of there then
+        stage.log.completions.remove().run();
         stage.turn();
         assertThat(stage.said).contains("2 DATA Reset 1 to 8");
     }
 
     @Test
     void shouldCountNothingBeforeTheTruncationIsAcknowledged() {
-        stage.log.write(1, 4);
+        stage.log.preload(1, 4);
         stage.lead(List.of(1, 2)).links(2);
         stage.ack(2, 4);
         stage.state(2, 4, 0, new EpochEntry(1, 0));
@@ -111,7 +111,7 @@ class FollowerSessionTest {
 
     @Test
     void shouldBeginAnewWhenAFollowerIsLongerThanItWasTold() {
-        stage.log.write(1, 4, 4);
+        stage.log.preload(1, 4, 4);
         stage.lead(List.of(1, 2)).links(2);
         stage.state(2, 4, 0, new EpochEntry(1, 0)).ack(2, 8);
         assertThat(stage.view(2).state()).isEqualTo(FollowerView.State.PROBE);
@@ -120,7 +120,7 @@ class FollowerSessionTest {
 
     @Test
     void shouldCountNothingOfAnEarlierSession() {
-        stage.log.write(1, 4);
+        stage.log.preload(1, 4);
         stage.lead(List.of(1, 2)).links(2).streams(2, 0);
         long older = stage.session(2);
         stage.links(2).streams(2, 0);
@@ -130,7 +130,7 @@ class FollowerSessionTest {
 
     @Test
     void shouldCountNothingOfAnotherIncarnation() {
-        stage.log.write(1, 4);
+        stage.log.preload(1, 4);
         stage.lead(List.of(1, 2)).links(2).streams(2, 0);
         stage.answer(2, new ReplicaMessage.Ack(LeaderStage.ID, EPOCH, stage.session(2), 19, 4, 4));
         assertThat(stage.view(2).match().writtenEndOffset()).isZero();
@@ -138,7 +138,7 @@ class FollowerSessionTest {
 
     @Test
     void shouldCountNothingOfAnOlderEpoch() {
-        stage.log.write(1, 4);
+        stage.log.preload(1, 4);
         stage.lead(List.of(1, 2)).links(2).streams(2, 4);
         stage.lead(EPOCH + 1, List.of(1, 2), 2).streams(2, 0);
         stage.answer(2, new ReplicaMessage.Ack(LeaderStage.ID, EPOCH, stage.session(2), 20, 4, 4));
@@ -147,7 +147,7 @@ class FollowerSessionTest {
 
     @Test
     void shouldForgetWhatWasAcknowledgedWhenAnEpochBegins() {
-        stage.log.write(1, 4);
+        stage.log.preload(1, 4);
         stage.lead(1 + EPOCH, List.of(1), 2).links(2).streams(2, 4);
         stage.lead(2 + EPOCH, List.of(1, 2), 2);
         assertThat(stage.leader.highWatermark()).isZero();
@@ -163,7 +163,7 @@ class FollowerSessionTest {
 
     @Test
     void shouldOpenAnewForAnotherIncarnationOfTheFollower() {
-        stage.log.write(1, 4);
+        stage.log.preload(1, 4);
         stage.lead(List.of(1, 2)).links(2).streams(2, 4);
         stage.nodes.brokerEpochs.put(2, 21L);
         stage.membersChanged();
@@ -230,12 +230,13 @@ class FollowerSessionTest {
 
     @Test
     void shouldNotTakeAReadOfAnEpochThatIsOverForDamage() {
-        stage.log.write(1, 4);
+        stage.log.preload(1, 4);
         stage.lead(List.of(1, 2)).links(2).streams(2, 4);
-        stage.log.evictTail(Long.MAX_VALUE);
+        stage.log.tailStart = stage.log.stagedEndOffset();
         stage.nack(2, NackCode.CORRUPT);
         stage.lead(EPOCH + 1, List.of(1, 2), 2);
-        stage.log.failRead(true);
+        stage.log.damaged = true;
+        stage.log.completions.remove().run();
         assertThat(stage.said).noneMatch(line -> line.startsWith("damaged"));
     }
 
@@ -251,12 +252,12 @@ class FollowerSessionTest {
 
     @Test
     void shouldTellAFollowerThatBeginsAnewOfTheProducersBefore() { // P41
-        stage.log.write(1, 4, 4);
-        stage.log.logStartOffset = 4;
+        stage.log.preload(1, 4, 4);
+        stage.log.start = 4;
         stage.lead.followed(4);
         stage.lead(List.of(1, 2)).links(2).state(2, 2, 0, new EpochEntry(1, 0));
         assertThat(stage.said).noneMatch(line -> line.contains("Reset"));
-        stage.log.starts.remove().run();
+        stage.log.completions.remove().run();
         stage.turn();
         assertThat(stage.said.subList(stage.said.size() - 2, stage.said.size()))
                 .satisfiesExactly(
@@ -266,12 +267,13 @@ class FollowerSessionTest {
 
     @Test
     void shouldReadItsOwnCopyWhenAFollowerCallsItDamaged() {
-        stage.log.write(1, 4);
+        stage.log.preload(1, 4);
         stage.lead(List.of(1, 2)).links(2).streams(2, 4);
-        stage.log.evictTail(Long.MAX_VALUE);
+        stage.log.tailStart = stage.log.stagedEndOffset();
         stage.nack(2, NackCode.CORRUPT);
-        stage.log.failRead(true);
-        assertThat(stage.said).contains("damaged bytes of a read"); // P34
+        stage.log.damaged = true;
+        stage.log.completions.remove().run();
+        assertThat(stage.said).contains("damaged wrong bytes"); // P34
     }
 
     @Test
@@ -324,14 +326,14 @@ class FollowerSessionTest {
 
     @Test
     void shouldCatchUpFromDiskOnItsOwnStreamAndComeBack() {
-        stage.log.write(1, 4, 4);
+        stage.log.preload(1, 4, 4);
         stage.nodes.ineligible.add(2);
         stage.lead(EPOCH, List.of(1), 1).links(2);
         stage.appendDurably(2);
         stage.streams(2, 0);
         assertThat(stage.said).contains("2 CATCH_UP Open 2 to 20");
         stage.streams(2, 0);
-        stage.log.answerRead();
+        stage.log.completions.remove().run();
         stage.turn();
         assertThat(stage.said).contains("2 CATCH_UP Append 2 [0, 10) after epoch 0 hw 10");
         stage.ack(2, 10);
@@ -355,30 +357,31 @@ class FollowerSessionTest {
                 usual.proposalTimeoutNanos());
         stage.close();
         stage = new LeaderStage(Durability.FLUSHED, oneBatch);
-        stage.log.write(1, 4, 4);
+        stage.log.preload(1, 4, 4);
         stage.nodes.ineligible.add(2);
         stage.lead(EPOCH, List.of(1), 1).links(2).adds(2, 10);
         stage.appendDurably(2);
         stage.streams(2, 0).streams(2, 0);
-        stage.log.answerRead();
+        stage.log.completions.remove().run();
         stage.turn().ack(2, 4);
         assertThat(stage.said).contains("2 CATCH_UP Append 2 [0, 4) after epoch 0 hw 10");
         stage.pass(SECOND);
-        assertThat(stage.log.reads).isEmpty();
+        assertThat(stage.log.completions).isEmpty();
         // when somebody raises the limit
         stage.adds(2, 1_000_000);
-        assertThat(stage.log.reads).hasSize(1);
-        stage.log.answerRead();
+        assertThat(stage.log.completions).hasSize(1);
+        stage.log.completions.remove().run();
         stage.turn();
         assertThat(stage.view(2).catchUp()).isNotNull();
     }
 
     @Test
     void shouldGiveBackWhatAReadBringsTooLate() {
-        stage.log.write(1, 4, 4);
+        stage.log.preload(1, 4, 4);
         stage.lead(List.of(1)).links(2).streams(2, 0).streams(2, 0);
         stage.unplug(2);
-        stage.log.answerRead();
+        stage.log.completions.remove().run();
+        stage.log.close();
         assertThat(Chunk.openCount()).isZero();
     }
 
@@ -399,7 +402,7 @@ class FollowerSessionTest {
     @Test
     void shouldEndItsSessionsWhenAWriteFails() {
         stage.lead(List.of(1, 2)).links(2).streams(2, 0).append(3);
-        stage.log.failKeeping(0);
+        stage.log.fail();
         stage.leader.logFailed(RejectReason.KAFKA_STORAGE_ERROR, "EIO", 0, 0);
         assertThat(stage.leader.followers()).isEmpty();
     }

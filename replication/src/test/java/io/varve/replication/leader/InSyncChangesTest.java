@@ -55,7 +55,7 @@ class InSyncChangesTest {
 
     @Test
     void shouldNotAskForAFollowerBelowTheStartOfTheEpoch() {
-        stage.log.write(1, 4);
+        stage.log.preload(1, 4);
         stage.lead(List.of(1)).links(2).streams(2, 0).streams(2, 0);
         assertThat(stage.view(2).state()).isEqualTo(FollowerView.State.STREAM);
         assertThat(stage.proposals).isEmpty(); // hw is 0, the epoch starts at 4
@@ -221,7 +221,7 @@ class InSyncChangesTest {
         stage.nodes.ineligible.add(3);
         stage.lead(EPOCH, List.of(others), minIsr).passAlive(9 * SECOND, 2);
         stage.nodes.ineligible.remove(3);
-        stage.membersChanged().links(3).streams(3, stage.log.stagedEndOffset).pass(100 * MILLIS);
+        stage.membersChanged().links(3).streams(3, stage.log.stagedEndOffset()).pass(100 * MILLIS);
     }
 
     private boolean isAsked() {

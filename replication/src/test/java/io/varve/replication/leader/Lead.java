@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.leader;
 
+import io.varve.replication.MemoryLog;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.port.ReplicaPort;
@@ -39,14 +40,14 @@ final class Lead {
     private @Nullable Leader leader;
     private long highWatermark;
 
-    Lead(ReplicaSettings settings, long highWatermark, FakeLog log, ReplicaPort port) {
+    Lead(ReplicaSettings settings, long highWatermark, MemoryLog log, ReplicaPort port) {
         this(settings, highWatermark, log, port, LeaderSettings.DEFAULT, detail -> {});
     }
 
     Lead(
             ReplicaSettings settings,
             long highWatermark,
-            FakeLog log,
+            MemoryLog log,
             ReplicaPort port,
             LeaderSettings bounds,
             Consumer<String> damaged) {

@@ -66,7 +66,7 @@ class LeaderAndFollowersRandomTest {
         }
 
         void run() {
-            stage.log.write(1, 2, 3);
+            stage.log.preload(1, 2, 3);
             for (ModelFollower follower : followers) { // nothing is committed yet: any log will do
                 int[] batchEnds = {0, 2, 5}; // of epoch 1: logs that share an epoch share its batches
                 if (random.nextBoolean()) {
@@ -89,7 +89,7 @@ class LeaderAndFollowersRandomTest {
             ModelFollower follower = followers[random.nextInt(2)];
             switch (random.nextInt(12)) {
                 case 0, 1, 2, 3 -> stage.append(1 + random.nextInt(3));
-                case 4, 5 -> stage.written(stage.log.stagedEndOffset);
+                case 4, 5 -> stage.written(stage.log.stagedEndOffset());
                 case 6 -> follower.flush();
                 case 7 -> {
                     if (follower.linkUp) {
@@ -98,10 +98,10 @@ class LeaderAndFollowersRandomTest {
                         plug(follower);
                     }
                 }
-                case 8 -> stage.log.evictTail(stage.log.writtenEndOffset - random.nextInt(6));
+                case 8 -> stage.log.tailStart = Math.max(stage.log.tailStart, stage.log.written - random.nextInt(6));
                 case 9 -> {
-                    if (!stage.log.reads.isEmpty()) {
-                        stage.log.answerRead();
+                    if (!stage.log.completions.isEmpty()) {
+                        stage.log.completions.remove().run();
                         stage.turn();
                     }
                 }
@@ -173,7 +173,7 @@ class LeaderAndFollowersRandomTest {
 
         private void check() {
             long highWatermark = stage.leader.highWatermark();
-            assertThat(stage.log.flushedEndOffset).as(where).isGreaterThanOrEqualTo(highWatermark);
+            assertThat(stage.log.flushed).as(where).isGreaterThanOrEqualTo(highWatermark);
             assertThat(stage.leader.maximalIsr()).as(where).containsAll(isr); // I13
             for (ModelFollower follower : followers) {
                 if (isr.contains(follower.node)) { // I3
@@ -197,10 +197,10 @@ class LeaderAndFollowersRandomTest {
                 }
             }
             for (int turn = 0; turn < HEALING_TURNS; turn++) {
-                stage.written(stage.log.stagedEndOffset);
+                stage.written(stage.log.stagedEndOffset());
                 stage.passAlive(100 * LeaderStage.MILLIS, 2, 3);
-                while (!stage.log.reads.isEmpty()) {
-                    stage.log.answerRead();
+                while (!stage.log.completions.isEmpty()) {
+                    stage.log.completions.remove().run();
                 }
                 stage.turn();
                 stage.deliver(followers);
@@ -219,9 +219,9 @@ class LeaderAndFollowersRandomTest {
                 check();
             }
             assertThat(isr).as(where).containsExactlyInAnyOrder(1, 2, 3);
-            assertThat(stage.leader.highWatermark()).as(where).isEqualTo(stage.log.stagedEndOffset);
+            assertThat(stage.leader.highWatermark()).as(where).isEqualTo(stage.log.stagedEndOffset());
             for (ModelFollower follower : followers) {
-                assertThat(follower.highWatermark).as(where).isEqualTo(stage.log.stagedEndOffset);
+                assertThat(follower.highWatermark).as(where).isEqualTo(stage.log.stagedEndOffset());
                 follower.disconnect();
             }
             assertThat(stage.leader.isWaiting()).as(where).isFalse();
@@ -229,7 +229,7 @@ class LeaderAndFollowersRandomTest {
 
         private List<Integer> leaderEpochs() {
             List<Integer> epochs = new ArrayList<>();
-            for (FakeLog.Batch batch : stage.log.batches) {
+            for (Chunk batch : stage.log.chunks) {
                 for (long at = batch.baseOffset(); at < batch.endOffset(); at++) {
                     epochs.add(batch.leaderEpoch());
                 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
+import io.varve.replication.MemoryLog;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.TestBatches;
@@ -44,7 +45,7 @@ class LeaderRandomTest {
         private final long seed;
         private final Random random;
         private final Durability durability;
-        private final FakeLog log = new FakeLog();
+        private final MemoryLog log = new MemoryLog();
         private final Lead lead;
 
         @SuppressWarnings("NullAway.Init") // of the epoch that was begun last
@@ -76,6 +77,7 @@ class LeaderRandomTest {
                 check();
             }
             lead.stop(RejectReason.NETWORK_EXCEPTION, "the end");
+            log.close();
             assertThat(unanswered).as(where("every append has one answer")).isZero();
         }
 
@@ -83,7 +85,7 @@ class LeaderRandomTest {
             now += random.nextInt(10);
             int what = random.nextInt(100);
             if (resigned) {
-                log.reopen();
+                log.restart(Long.MAX_VALUE);
                 lead();
             } else if (what < 45) {
                 sendNew();
@@ -118,7 +120,7 @@ class LeaderRandomTest {
                     ? TestBatches.of(request.records())
                     : TestBatches.idempotent(
                             request.producerId(), request.epoch(), request.sequence(), request.records());
-            int before = log.batches.size();
+            int before = log.chunks.size();
             unanswered++;
             boolean[] answered = {false};
             long deadline = now + random.nextInt(200) - 2;
@@ -127,11 +129,11 @@ class LeaderRandomTest {
                         assertThat(answered[0]).as(where("answered twice")).isFalse();
                         answered[0] = true;
                         unanswered--;
-                        judge(request, result, log.batches.size() - before);
+                        judge(request, result, log.chunks.size() - before);
                     }),
                     now,
                     now);
-            if (log.batches.size() > before) {
+            if (log.chunks.size() > before) {
                 sent.add(request);
                 if (request.producerId() >= 0) {
                     nextSequence.put(request.producerId(), request.sequence() + request.records());
@@ -143,13 +145,13 @@ class LeaderRandomTest {
             if (result instanceof AppendResult.Rejected) {
                 assertThat(appendedSince).as(where("rejected but appended")).isZero();
             } else if (result instanceof AppendResult.Appended appended) {
-                FakeLog.Batch batch = log.batches.stream()
+                Chunk batch = log.chunks.stream()
                         .filter(b -> b.baseOffset() == appended.baseOffset())
                         .findFirst()
                         .orElseThrow(() -> new AssertionError(
                                 where("acknowledged but not there").get()));
                 assertThat(batch.producerId()).as(where("wrong batch")).isEqualTo(request.producerId());
-                assertThat(batch.sequence()).as(where("wrong batch")).isEqualTo(request.sequence());
+                assertThat(batch.baseSequence()).as(where("wrong batch")).isEqualTo(request.sequence());
                 assertThat(batch.endOffset() - batch.baseOffset())
                         .as(where("wrong batch"))
                         .isEqualTo(request.records());
@@ -160,44 +162,42 @@ class LeaderRandomTest {
         }
 
         private long safeEndOffset(AckLevel acks) {
-            return acks == AckLevel.NONE || durability == Durability.WRITTEN
-                    ? log.writtenEndOffset
-                    : log.flushedEndOffset;
+            return acks == AckLevel.NONE || durability == Durability.WRITTEN ? log.written : log.flushed;
         }
 
         private void progress() {
-            List<Long> ends = log.batches.stream()
-                    .map(FakeLog.Batch::endOffset)
-                    .filter(end -> end >= log.writtenEndOffset)
+            List<Long> ends = log.chunks.stream()
+                    .map(Chunk::endOffset)
+                    .filter(end -> end >= log.written)
                     .toList();
             if (ends.isEmpty()) {
                 return;
             }
-            log.writtenEndOffset = ends.get(random.nextInt(ends.size()));
+            log.written = ends.get(random.nextInt(ends.size()));
             if (random.nextBoolean()) {
-                log.flushedEndOffset = log.writtenEndOffset;
+                log.flushed = log.written;
             }
-            leader.logProgressed(log.writtenEndOffset, log.flushedEndOffset);
+            leader.logProgressed(log.written, log.flushed);
         }
 
         private void fail() {
-            log.failKeeping(log.writtenEndOffset);
+            log.fail();
             if (random.nextBoolean()) {
                 sendNew(); // before the notice arrives
             }
-            leader.logFailed(
-                    RejectReason.KAFKA_STORAGE_ERROR, "write failed", log.writtenEndOffset, log.flushedEndOffset);
+            leader.logFailed(RejectReason.KAFKA_STORAGE_ERROR, "write failed", log.written, log.flushed);
             resigned = true;
         }
 
         private void lead() {
             leaderEpoch++;
             resigned = false;
-            producers = log.replay();
+            producers = log.replayed();
             leader = lead.on(Lead.state(leaderEpoch, leaderEpoch, List.of(1), 1), Lead.NOBODY, producers, 0);
             nextSequence.clear();
-            for (FakeLog.Batch batch : log.batches) { // what a producer finds out by retrying
-                nextSequence.put(batch.producerId(), batch.sequence() + (int) (batch.endOffset() - batch.baseOffset()));
+            for (Chunk batch : log.chunks) { // what a producer finds out by retrying
+                nextSequence.put(
+                        batch.producerId(), batch.baseSequence() + (int) (batch.endOffset() - batch.baseOffset()));
             }
         }
 
@@ -206,18 +206,17 @@ class LeaderRandomTest {
             highWatermark = leader.highWatermark();
             assertThat(highWatermark)
                     .as(where("high watermark is ahead"))
-                    .isLessThanOrEqualTo(
-                            durability == Durability.FLUSHED ? log.flushedEndOffset : log.writtenEndOffset);
+                    .isLessThanOrEqualTo(durability == Durability.FLUSHED ? log.flushed : log.written);
             Set<Long> places = new HashSet<>();
-            for (FakeLog.Batch batch : log.batches) {
+            for (Chunk batch : log.chunks) {
                 if (batch.producerId() >= 0) {
-                    assertThat(places.add(batch.producerId() << 32 | batch.sequence()))
+                    assertThat(places.add(batch.producerId() << 32 | batch.baseSequence()))
                             .as(where("appended twice"))
                             .isTrue();
                 }
             }
             if (!resigned) {
-                assertThat(producers.sameAs(log.replay())).as(where("I18")).isTrue();
+                assertThat(producers.sameAs(log.replayed())).as(where("I18")).isTrue();
             }
         }
 

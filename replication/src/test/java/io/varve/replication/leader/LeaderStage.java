@@ -4,6 +4,7 @@ package io.varve.replication.leader;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
+import io.varve.replication.MemoryLog;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.TestBatches;
@@ -65,7 +66,7 @@ final class LeaderStage extends SolePort implements AutoCloseable {
 
     private record Sent(int node, ReplicaMessage.ToFollower message) {}
 
-    final FakeLog log = new FakeLog();
+    final MemoryLog log = new MemoryLog();
     final Nodes nodes = new Nodes(1, 2, 3);
     final List<String> said = new ArrayList<>();
     final List<String> answers = new ArrayList<>();
@@ -88,7 +89,7 @@ final class LeaderStage extends SolePort implements AutoCloseable {
     LeaderStage(Durability durability, LeaderSettings bounds) {
         ReplicaSettings settings =
                 new ReplicaSettings(1, durability, false, 1 << 20, ReplicaSettings.DEFAULT_STAGED_BYTES_MAX);
-        log.keepsTail = true;
+        log.readChunksMax = Integer.MAX_VALUE;
         lead = new Lead(settings, 0, log, this, bounds, detail -> said.add("damaged " + detail));
     }
 
@@ -102,7 +103,7 @@ final class LeaderStage extends SolePort implements AutoCloseable {
         leader = lead.on(
                 new PartitionState(1, leaderEpoch, partitionEpoch, replicas, isr, List.of(), minIsr, 0),
                 nodes,
-                log.replay(),
+                log.replayed(),
                 now);
         return turn();
     }
@@ -227,7 +228,7 @@ final class LeaderStage extends SolePort implements AutoCloseable {
     /** Appends, stages, and lets it be written and flushed here. */
     LeaderStage appendDurably(int records) {
         append(records);
-        written(log.stagedEndOffset);
+        written(log.stagedEndOffset());
         return turn();
     }
 
@@ -250,8 +251,8 @@ final class LeaderStage extends SolePort implements AutoCloseable {
     }
 
     LeaderStage written(long endOffset) {
-        log.writtenEndOffset = endOffset;
-        log.flushedEndOffset = endOffset;
+        log.written = endOffset;
+        log.flushed = endOffset;
         leader.logProgressed(endOffset, endOffset);
         return turn();
     }

@@ -11,12 +11,14 @@ import io.varve.replication.AppendResult.Appended;
 import io.varve.replication.AppendResult.Indeterminate;
 import io.varve.replication.AppendResult.Rejected;
 import io.varve.replication.InvariantException;
+import io.varve.replication.MemoryLog;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.TestBatches;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.Chunk;
 import io.varve.storage.Durability;
+import io.varve.storage.EpochEntry;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +30,7 @@ class LeaderTest {
     private static final long LATE = 5_000;
     private static final int EPOCH = 3;
 
-    private final FakeLog log = new FakeLog();
+    private final MemoryLog log = new MemoryLog();
     private final List<String> said = new ArrayList<>();
     private ProducerStates producers = new ProducerStates();
     private Lead lead = lead(Durability.FLUSHED, false);
@@ -36,13 +38,14 @@ class LeaderTest {
 
     @AfterEach
     void everyChunkIsReleased() {
+        log.close();
         assertThat(Chunk.openCount()).isZero();
     }
 
     @Test
     void shouldAcknowledgeAllOnlyWhenFlushed() {
         Answer answer = append(TestBatches.of(3), AckLevel.ALL);
-        assertThat(log.batches).hasSize(1);
+        assertThat(log.chunks).hasSize(1);
         leader.logProgressed(3, 0);
         assertThat(answer.result).isNull();
         leader.logProgressed(3, 3);
@@ -83,7 +86,7 @@ class LeaderTest {
         assertRejected(append(TestBatches.of(1), AckLevel.ALL, EPOCH - 1), RejectReason.FENCED_LEADER_EPOCH);
         assertRejected(append(TestBatches.of(1), AckLevel.ALL, EPOCH + 1), RejectReason.UNKNOWN_LEADER_EPOCH);
         assertThat(append(TestBatches.of(1), AckLevel.ALL, EPOCH).result).isNull();
-        assertThat(log.batches).hasSize(1);
+        assertThat(log.chunks).hasSize(1);
     }
 
     @Test
@@ -91,7 +94,7 @@ class LeaderTest {
         Answer answer = new Answer();
         leader.append(new Append(TestBatches.of(1), AckLevel.ALL, 0, NOW, answer::take), NOW, 0);
         assertRejected(answer, RejectReason.REQUEST_TIMED_OUT);
-        assertThat(log.batches).isEmpty();
+        assertThat(log.chunks).isEmpty();
     }
 
     @Test
@@ -103,7 +106,7 @@ class LeaderTest {
 
     @Test
     void shouldRejectWhenTooMuchWaitsForTheDisk() {
-        log.stagedBytes = ReplicaSettings.DEFAULT_STAGED_BYTES_MAX;
+        log.extraStagedBytes = ReplicaSettings.DEFAULT_STAGED_BYTES_MAX;
         assertRejected(append(TestBatches.of(1), AckLevel.ALL), RejectReason.THROTTLING_QUOTA_EXCEEDED);
     }
 
@@ -139,12 +142,12 @@ class LeaderTest {
         Answer first = append(TestBatches.idempotent(1, 0, 0, 3), AckLevel.ALL);
         Answer again = append(TestBatches.idempotent(1, 0, 0, 3), AckLevel.ALL);
         assertThat(again.result).isNull(); // P39
-        assertThat(log.batches).hasSize(1);
+        assertThat(log.chunks).hasSize(1);
         leader.logProgressed(3, 3);
         assertThat(first.result).isEqualTo(again.result).isEqualTo(new Appended(0, AppendResult.NO_TIME, 0));
         assertThat(append(TestBatches.idempotent(1, 0, 0, 3), AckLevel.ALL).result)
                 .isEqualTo(new Appended(0, AppendResult.NO_TIME, 0));
-        assertThat(log.batches).hasSize(1);
+        assertThat(log.chunks).hasSize(1);
     }
 
     @Test
@@ -164,7 +167,7 @@ class LeaderTest {
         }
         assertIndeterminate(
                 append(TestBatches.idempotent(1, 0, 0, 1), AckLevel.ALL), RejectReason.DUPLICATE_SEQUENCE_NUMBER);
-        assertThat(log.batches).hasSize(6);
+        assertThat(log.chunks).hasSize(6);
         leader.stop(RejectReason.NETWORK_EXCEPTION, "closed");
     }
 
@@ -175,22 +178,23 @@ class LeaderTest {
         assertIndeterminate(answer, RejectReason.NOT_LEADER_OR_FOLLOWER); // P5
         leader.logProgressed(1, 1); // completes nobody by its offset alone
         assertThat(answer.count).isEqualTo(1);
-        assertThat(log.epochs).containsExactly("3@0", "4@1");
+        assertThat(log.epochChain()).containsExactly(new EpochEntry(3, 0), new EpochEntry(4, 1));
     }
 
     @Test
     void shouldAnswerWhatIsCertainWhenAWriteFails() {
         Answer flushed = append(TestBatches.of(2), AckLevel.ALL);
         Answer lost = append(TestBatches.of(2), AckLevel.ALL);
-        log.failKeeping(2);
+        log.written = 2;
+        log.fail();
         leader.logFailed(RejectReason.KAFKA_STORAGE_ERROR, "write at 2 failed", 2, 2);
         assertThat(flushed.result).isInstanceOf(Appended.class); // its end was certain
         assertIndeterminate(lost, RejectReason.KAFKA_STORAGE_ERROR);
         assertThat(said).containsExactly("hw 2");
-        log.reopen();
+        log.restart(Long.MAX_VALUE);
         lead(EPOCH + 1, 3, List.of(1), 1);
         assertThat(append(TestBatches.of(1), AckLevel.ALL).result).isNull();
-        assertThat(log.epochs).containsExactly("3@0", "4@2");
+        assertThat(log.epochChain()).containsExactly(new EpochEntry(3, 0), new EpochEntry(4, 2));
     }
 
     @Test
@@ -261,7 +265,7 @@ class LeaderTest {
     }
 
     private Leader lead(int leaderEpoch, int partitionEpoch, List<Integer> isr, int minIsr) {
-        producers = log.replay();
+        producers = log.replayed();
         leader = lead.on(Lead.state(leaderEpoch, partitionEpoch, isr, minIsr), Lead.NOBODY, producers, 0);
         return leader;
     }

@@ -22,7 +22,7 @@ class TombstoneHorizonTest {
 
     @Test
     void shouldBeginAFollowerAnewThatMayHaveMissedWhatTombstonesDeleted() {
-        stage.log.write(1, 4, 4);
+        stage.log.preload(1, 4, 4);
         stage.log.tombstoneHorizon = 5;
         stage.lead(List.of(1, 2, 3)).links(2, 3);
         stage.state(2, 4, 4, new EpochEntry(1, 0));
@@ -32,7 +32,7 @@ class TombstoneHorizonTest {
 
     @Test
     void shouldBeginAFollowerAnewOnceForWhatWasCompactedBefore() {
-        stage.log.write(1, 4, 4);
+        stage.log.preload(1, 4, 4);
         stage.log.tombstoneHorizon = 8;
         stage.lead(List.of(1)).links(2);
         stage.state(2, 4, 4, new EpochEntry(1, 0)).ack(2, 0);
@@ -45,7 +45,7 @@ class TombstoneHorizonTest {
 
     @Test
     void shouldNotTrustAResetThatNobodyConfirmed() {
-        stage.log.write(1, 4, 4);
+        stage.log.preload(1, 4, 4);
         stage.log.tombstoneHorizon = 8;
         stage.lead(List.of(1)).links(2);
         stage.state(2, 4, 4, new EpochEntry(1, 0));
@@ -55,13 +55,13 @@ class TombstoneHorizonTest {
 
     @Test
     void shouldSendNothingOfWhatLostItsTombstonesWhileItWasRead() {
-        stage.log.write(1, 4, 4);
+        stage.log.preload(1, 4, 4);
         stage.nodes.ineligible.add(2);
         stage.lead(EPOCH, List.of(1), 1).links(2);
         stage.appendDurably(2);
         stage.streams(2, 4).streams(2, 4);
         stage.log.tombstoneHorizon = 8;
-        stage.log.answerRead();
+        stage.log.completions.remove().run();
         stage.turn();
         assertThat(stage.said).noneMatch(line -> line.contains("Append"));
         stage.state(2, 4, 4, new EpochEntry(1, 0));

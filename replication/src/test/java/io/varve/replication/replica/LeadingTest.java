@@ -4,6 +4,7 @@ package io.varve.replication.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.replication.AppendResult;
+import io.varve.replication.MemoryLog;
 import io.varve.replication.RejectReason;
 import io.varve.replication.Role;
 import io.varve.replication.TestBatches;

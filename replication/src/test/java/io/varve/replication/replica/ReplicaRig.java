@@ -9,6 +9,7 @@ import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.DamageException;
 import io.varve.replication.InvariantException;
+import io.varve.replication.MemoryLog;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.Role;
 import io.varve.replication.TestBatches;

@@ -2,6 +2,7 @@
 package io.varve.replication.replica;
 
 import io.varve.replication.InvariantException;
+import io.varve.replication.MemoryLog;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.port.CatchUps;
 import io.varve.replication.port.ReplicaPort;

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
  */
 class ConversationsTest {
     private static final Path GOLDEN = Path.of("src/test/resources/conversations");
-    private static final long MUCH = 1 << 20;
-    private static final long TWO_BATCHES = 300;
+    private static final int MUCH = Integer.MAX_VALUE;
+    private static final int TWO_BATCHES = 2;
     private static final long LONGER_THAN_THE_LAG_ALLOWED = 10_500;
 
     @Test

@@ -38,10 +38,10 @@ final class Stage {
     private long now = MILLI;
     private String told = "";
 
-    /** @param tailBytes of each node's memory for the newest batches */
-    Stage(long tailBytes) {
+    /** @param tailBatches how many of the newest batches each node keeps in memory */
+    Stage(int tailBatches) {
         for (int id = 1; id <= 3; id++) {
-            nodes.put(id, new StageNode(id, this, tailBytes));
+            nodes.put(id, new StageNode(id, this, tailBatches));
         }
     }
 

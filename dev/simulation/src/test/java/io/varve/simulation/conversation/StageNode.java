@@ -4,6 +4,7 @@ package io.varve.simulation.conversation;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.InvariantException;
+import io.varve.replication.MemoryLog;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.port.CatchUps;
 import io.varve.replication.port.ReplicaPort;
@@ -15,48 +16,22 @@ import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.replication.replica.Replica;
 import io.varve.storage.Chunk;
-import io.varve.storage.DataDirectory;
-import io.varve.storage.DirectoryIdentity;
-import io.varve.storage.DirectorySettings;
 import io.varve.storage.Durability;
-import io.varve.storage.IoPool;
-import io.varve.storage.JournalSettings;
-import io.varve.storage.LogListener;
-import io.varve.storage.LogSettings;
-import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
-import io.varve.storage.TailCache;
-import io.varve.storage.testkit.SimFs;
-import java.nio.file.Path;
-import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A node on the stage: a disk that stays, and a process with one replica that comes and goes. */
 final class StageNode {
-    private static final Path DATA = Path.of("data");
-
     final int id;
     private final Stage stage;
-    private final long tailBytes;
-    private final SimFs disk;
+    private final int tailBatches;
+    private final MemoryLog log = new MemoryLog();
     private @Nullable Process process;
 
-    StageNode(int id, Stage stage, long tailBytes) {
+    StageNode(int id, Stage stage, int tailBatches) {
         this.id = id;
         this.stage = stage;
-        this.tailBytes = tailBytes;
-        this.disk = new SimFs(id);
-        try {
-            DataDirectory.format(
-                    disk,
-                    DATA,
-                    new DirectoryIdentity(new UUID(2, 2), id, new UUID(3, id), DirectoryIdentity.FORMAT_VERSION));
-        } catch (StorageException e) {
-            throw new IllegalStateException(e);
-        }
+        this.tailBatches = tailBatches;
+        log.readChunksMax = Integer.MAX_VALUE;
     }
 
     boolean isAlive() {
@@ -72,49 +47,37 @@ final class StageNode {
     }
 
     void start(long brokerEpoch) {
-        try {
-            process = new Process(brokerEpoch);
-        } catch (StorageException e) {
-            throw new IllegalStateException(e);
-        }
+        process = new Process(brokerEpoch);
     }
 
     /** Its power is lost: what was not flushed is gone. */
     void die() {
         process = null;
-        disk.losePower();
+        log.restart(log.flushed);
+        log.tailStart = log.flushed;
     }
 
     /** One run of the node: everything that is forgotten with it. */
-    final class Process implements ReplicaPort, IoPool, LogListener {
+    final class Process implements ReplicaPort {
         private final CatchUps catchUps = new CatchUps(CatchUps.PLACES);
         final Replica replica;
         private final long brokerEpoch;
         private boolean holding; // the disk does nothing more
-        private boolean waiting;
-        private final ArrayDeque<Runnable> awaited = new ArrayDeque<>();
+        private boolean writing;
         private long applied;
         private long sessions;
 
-        Process(long brokerEpoch) throws StorageException {
+        Process(long brokerEpoch) {
             this.brokerEpoch = brokerEpoch;
-            waiting = true;
-            DataDirectory directory = DataDirectory.open(
-                    disk.newProcess(),
-                    DATA,
-                    new DirectorySettings(this, LogSettings.DEFAULT, () -> Instant.EPOCH, JournalSettings.DEFAULT));
-            PartitionLog log = directory.create(Controller.PARTITION, LogSettings.DEFAULT);
-            waiting = false;
-            StageLog stageLog =
-                    new StageLog(log, new TailCache(tailBytes).newTail(), task -> later(() -> turn(task)), this::turn);
+            log.executor = task -> later(() -> turn(task));
+            log.onStaged = this::staged;
             replica = new Replica(
                     "orders-0",
                     Controller.PARTITION,
                     new ReplicaSettings(id, Durability.FLUSHED, false, 1 << 20, 1 << 20),
-                    Math.max(log.highWatermarkCheckpoint(), log.logStartOffset()),
-                    stageLog,
+                    0,
+                    log,
                     this);
-            log.attach(this);
         }
 
         boolean isRunning() {
@@ -165,32 +128,23 @@ final class StageNode {
             holding = true;
         }
 
-        @Override
-        public void execute(Step step, Runnable task) {
-            if (waiting) {
-                awaited.add(task);
-            } else if (!holding) {
-                later(() -> later(task)); // a disk takes longer than a message
+        private void staged() {
+            if (log.chunks.size() > tailBatches) {
+                log.tailStart = Math.max(
+                        log.tailStart,
+                        log.chunks.get(log.chunks.size() - tailBatches).baseOffset());
+            }
+            if (!holding && !writing) {
+                writing = true;
+                later(() -> later(this::write)); // A disk takes longer than a message.
             }
         }
 
-        @Override
-        public <T> T await(CompletableFuture<T> result) {
-            while (!result.isDone()) {
-                awaited.remove().run();
-            }
-            return result.join();
-        }
-
-        @Override
-        public void onProgress(long writtenEndOffset, long flushedEndOffset) {
-            stage.heard(id + " disk", "", "written " + writtenEndOffset + " flushed " + flushedEndOffset);
-            turn(() -> replica.logProgressed(writtenEndOffset, flushedEndOffset));
-        }
-
-        @Override
-        public void onFailure(StorageException cause, long writtenEndOffset, long flushedEndOffset) {
-            throw new IllegalStateException(cause);
+        private void write() {
+            writing = false;
+            log.write(true);
+            stage.heard(id + " disk", "", "written " + log.written + " flushed " + log.flushed);
+            turn(() -> replica.logProgressed(log.written, log.flushed));
         }
 
         // ---- what the replica says

@@ -29,6 +29,7 @@ import io.varve.metadata.machine.ApplyContext;
 import io.varve.metadata.machine.MetadataMachine;
 import io.varve.node.partition.ReplicaMetadata;
 import io.varve.node.push.InSyncRequests;
+import io.varve.replication.MemoryLog;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.InSyncProposal;
 import io.varve.replication.protocol.ReplicaMessage;
@@ -82,7 +83,7 @@ final class Script implements AutoCloseable {
                 new Placement(0, List.of(List.of(1, 2, 3))),
                 false))));
         for (int id = 1; id <= 3; id++) {
-            nodes.put(id, new ScriptNode(this, id, epoch(id), new ScriptLog()));
+            nodes.put(id, new ScriptNode(this, id, epoch(id), new MemoryLog()));
         }
         learn(1, 2, 3);
         for (int from = 1; from <= 3; from++) {
@@ -277,8 +278,7 @@ final class Script implements AutoCloseable {
     void losePower(int id, long kept) {
         ScriptNode old = node(id);
         old.stop();
-        old.log.cutTo(kept);
-        old.log.reborn();
+        old.log.restart(kept);
         nodes.put(id, new ScriptNode(this, id, index + 1, old.log));
         register(id);
         unfence(id);
@@ -288,8 +288,8 @@ final class Script implements AutoCloseable {
     void emptyReplica(int id) {
         ScriptNode old = node(id);
         old.stop();
-        old.log.cutTo(0);
-        ScriptNode next = new ScriptNode(this, id, old.brokerEpoch, new ScriptLog());
+        old.log.close();
+        ScriptNode next = new ScriptNode(this, id, old.brokerEpoch, new MemoryLog());
         nodes.put(id, next);
         for (int other : nodes.keySet()) {
             connect(id, other);
@@ -345,6 +345,6 @@ final class Script implements AutoCloseable {
     public void close() {
         nodes.values().forEach(ScriptNode::stop);
         wire.forEach(ScriptNode::drop);
-        nodes.values().forEach(node -> node.log.cutTo(0));
+        nodes.values().forEach(node -> node.log.close());
     }
 }

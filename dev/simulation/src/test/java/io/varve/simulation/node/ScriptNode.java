@@ -9,6 +9,7 @@ import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.InvariantException;
+import io.varve.replication.MemoryLog;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.port.CatchUps;
 import io.varve.replication.port.ReplicaPort;
@@ -31,7 +32,7 @@ final class ScriptNode implements ReplicaPort {
     private final CatchUps catchUps = new CatchUps(CatchUps.PLACES);
     final int id;
     final long brokerEpoch;
-    final ScriptLog log;
+    final MemoryLog log;
     final Replica replica;
     final List<AppendResult> results = new ArrayList<>();
     long applied;
@@ -39,7 +40,7 @@ final class ScriptNode implements ReplicaPort {
     private long sessions;
     private boolean gone;
 
-    ScriptNode(Script script, int id, long brokerEpoch, ScriptLog log) {
+    ScriptNode(Script script, int id, long brokerEpoch, MemoryLog log) {
         this.script = script;
         this.id = id;
         this.brokerEpoch = brokerEpoch;
@@ -58,7 +59,7 @@ final class ScriptNode implements ReplicaPort {
 
     /** The log writes what it has, and does what it was asked for; whether there was anything. */
     boolean write() {
-        boolean more = log.write();
+        boolean more = log.write(true);
         if (more) {
             event(each -> each.logProgressed(log.writtenEndOffset(), log.flushedEndOffset()));
         }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.replication.replica;
+package io.varve.replication;
 
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.ProducerStates;
@@ -11,27 +11,42 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A log in memory whose progress, failures and completions the test decides. Keeps the rules of the real one, loudly. */
-final class MemoryLog implements ReplicaLog {
-    final List<Chunk> chunks = new ArrayList<>(); // one reference each
-    final List<EpochEntry> chain = new ArrayList<>();
-    final List<String> calls = new ArrayList<>();
-    final Queue<Runnable> completions = new ArrayDeque<>();
-    long start;
-    long tailStart; // below, a chunk is only on disk
-    long written;
-    long flushed;
-    long checkpoint;
-    boolean failed;
-    boolean damaged; // for who reads
+/**
+ * The in-memory {@link ReplicaLog} of all tests. The test decides when it writes, fails and completes asynchronous calls. It throws if a replica breaks the
+ * contract of the real log. *Not thread-safe.*
+ */
+public final class MemoryLog implements ReplicaLog {
+    /** Few, so that catching up takes several reads. */
+    private static final int DEFAULT_READ_CHUNKS = 3;
 
-    @Nullable
-    ByteBuffer shipped;
+    /** The log holds one reference to each, until {@link #close}. */
+    public final List<Chunk> chunks = new ArrayList<>();
 
-    StorageException.@Nullable Kind refuseReopen;
-    StorageException.@Nullable Kind refuseReplay; // once
+    /** The calls that change the log, in order. */
+    public final List<String> calls = new ArrayList<>();
+
+    /** Asynchronous calls that wait for {@link #complete}. */
+    public final Queue<Runnable> completions = new ArrayDeque<>();
+
+    public long start;
+    public long tailStart; // Chunks below it are only "on disk".
+    public long written;
+    public long flushed;
+    public long checkpoint;
+    public long tombstoneHorizon;
+    public long extraStagedBytes;
+    public int readChunksMax = DEFAULT_READ_CHUNKS;
+    public boolean failed;
+    public boolean damaged; // Reads fail.
+    public StorageException.@Nullable Kind refuseReopen;
+    public StorageException.@Nullable Kind refuseReplay; // Applies once.
+    public Runnable onStaged = () -> {};
+    public Consumer<Runnable> executor = completions::add;
+
+    private final List<EpochEntry> chain = new ArrayList<>();
 
     @Override
     public boolean stage(Chunk chunk) {
@@ -39,35 +54,64 @@ final class MemoryLog implements ReplicaLog {
             chunk.release();
             return false;
         }
-        require(chunk.baseOffset() == stagedEndOffset(), "staged at " + chunk.baseOffset());
-        int lastEpoch = chain.isEmpty() ? 0 : chain.get(chain.size() - 1).leaderEpoch();
-        require(chunk.leaderEpoch() >= lastEpoch, "epoch " + chunk.leaderEpoch() + " after " + lastEpoch);
-        if (chunk.leaderEpoch() > lastEpoch) {
-            chain.add(new EpochEntry(chunk.leaderEpoch(), chunk.baseOffset()));
-        }
+        require(
+                chunk.baseOffset() == stagedEndOffset() && chunk.leaderEpoch() >= lastEpoch(),
+                "I9: epoch " + chunk.leaderEpoch() + " at " + chunk.baseOffset() + ", after epoch " + lastEpoch()
+                        + " up to " + stagedEndOffset());
+        assignEpoch(chunk.leaderEpoch(), chunk.baseOffset());
         chunks.add(chunk);
+        onStaged.run();
         return true;
     }
 
     @Override
     public void assignEpoch(int leaderEpoch, long startOffset) {
         require(startOffset == stagedEndOffset(), "epoch " + leaderEpoch + " at " + startOffset);
-        chain.add(new EpochEntry(leaderEpoch, startOffset));
+        require(leaderEpoch >= lastEpoch(), "I8: epoch " + leaderEpoch + " begins after epoch " + lastEpoch());
+        if (leaderEpoch > lastEpoch()) {
+            chain.add(new EpochEntry(leaderEpoch, startOffset));
+        }
     }
 
-    /** Everything staged is written, and flushed if asked. */
-    void write(boolean flush) {
+    private int lastEpoch() {
+        return chain.isEmpty() ? 0 : chain.get(chain.size() - 1).leaderEpoch();
+    }
+
+    /** Adds flushed batches with these record counts, which are only "on disk". */
+    public void preload(int leaderEpoch, int... records) {
+        for (int count : records) {
+            Chunk chunk = TestBatches.of(count);
+            chunk.assign(stagedEndOffset(), leaderEpoch);
+            stage(chunk);
+        }
+        write(true);
+        tailStart = written;
+    }
+
+    /** Writes everything that is staged, optionally flushes it, and returns whether there was anything to write. */
+    public boolean write(boolean flush) {
+        boolean more = written < stagedEndOffset();
         written = stagedEndOffset();
         flushed = flush ? written : flushed;
+        return more;
     }
 
-    /** What is not written is gone, until it is reopened. */
-    void fail() {
+    /** Drops what is not written, and rejects chunks until the log is reopened. */
+    public void fail() {
         failed = true;
         removeFrom(written);
     }
 
-    boolean complete() {
+    /** Simulates a restart that keeps only the batches below this offset. Pending calls never complete. */
+    public void restart(long endOffset) {
+        cutTo(endOffset);
+        completions.clear();
+        failed = false;
+        write(true);
+    }
+
+    /** Completes the oldest asynchronous call, and returns whether there was one. */
+    public boolean complete() {
         Runnable next = completions.poll();
         if (next != null) {
             next.run();
@@ -75,28 +119,32 @@ final class MemoryLog implements ReplicaLog {
         return next != null;
     }
 
+    private void cutTo(long offset) {
+        removeFrom(offset);
+        chain.removeIf(entry -> entry.startOffset() >= offset);
+        long end = stagedEndOffset();
+        written = Math.min(written, end);
+        flushed = Math.min(flushed, end);
+        checkpoint = Math.min(checkpoint, end);
+    }
+
     @Override
     public void truncateTo(long offset, Done done) {
         change("truncateTo " + offset);
-        completions.add(() -> {
+        executor.accept(() -> {
             if (failed) {
                 done.failed(StorageException.Kind.CLOSED, "failed before");
                 return;
             }
-            removeFrom(offset);
-            chain.removeIf(entry -> entry.startOffset() >= offset);
-            long end = stagedEndOffset();
-            written = Math.min(written, end);
-            flushed = Math.min(flushed, end);
-            checkpoint = Math.min(checkpoint, end);
-            done.done(end);
+            cutTo(offset);
+            done.done(stagedEndOffset());
         });
     }
 
     @Override
     public void resetTo(long offset, Done done) {
         change("resetTo " + offset);
-        completions.add(() -> {
+        executor.accept(() -> {
             removeFrom(0);
             chain.clear();
             start = offset;
@@ -109,7 +157,7 @@ final class MemoryLog implements ReplicaLog {
     @Override
     public void moveStart(long offset, long highWatermark, boolean durably, Done done) {
         calls.add("moveStart " + offset + (durably ? " durably" : ""));
-        completions.add(() -> {
+        executor.accept(() -> {
             start = Math.max(start, Math.min(offset, highWatermark));
             done.done(start);
         });
@@ -123,13 +171,12 @@ final class MemoryLog implements ReplicaLog {
     @Override
     public void keepProducers(ByteBuffer encoded, Done done) {
         change("keepProducers");
-        shipped = encoded;
-        completions.add(() -> done.done(start));
+        executor.accept(() -> done.done(start));
     }
 
     @Override
     public void startingPoint(long offset, StartCompletion completion) {
-        completions.add(
+        executor.accept(
                 () -> completion.found(Math.max(offset, start), replayed().encode()));
     }
 
@@ -138,7 +185,7 @@ final class MemoryLog implements ReplicaLog {
         change("replay");
         StorageException.Kind refused = refuseReplay;
         refuseReplay = null;
-        completions.add(() -> {
+        executor.accept(() -> {
             if (refused != null) {
                 done.failed(refused, "refused");
             } else {
@@ -147,7 +194,7 @@ final class MemoryLog implements ReplicaLog {
         });
     }
 
-    ProducerStates replayed() {
+    public ProducerStates replayed() {
         ProducerStates states = new ProducerStates();
         chunks.forEach(chunk -> states.replay(chunk.nioBuffer(), 0, 0));
         return states;
@@ -156,7 +203,7 @@ final class MemoryLog implements ReplicaLog {
     @Override
     public void reopen(Done done) {
         calls.add("reopen");
-        completions.add(() -> {
+        executor.accept(() -> {
             if (refuseReopen != null) {
                 done.failed(refuseReopen, "refused");
                 return;
@@ -178,7 +225,7 @@ final class MemoryLog implements ReplicaLog {
         }
     }
 
-    void close() {
+    public void close() {
         removeFrom(0);
     }
 
@@ -196,14 +243,18 @@ final class MemoryLog implements ReplicaLog {
 
     @Override
     public void read(long offset, int maxBytes, ReadCompletion completion) {
-        completions.add(() -> {
+        executor.accept(() -> {
             if (damaged) {
                 completion.failed("wrong bytes", true);
                 return;
             }
             List<Chunk> found = new ArrayList<>();
+            int bytes = 0;
             for (Chunk chunk : chunks) {
-                if (chunk.endOffset() > offset && chunk.endOffset() <= written && found.size() < 3) {
+                if (chunk.endOffset() > offset
+                        && chunk.endOffset() <= written
+                        && (found.isEmpty() || (found.size() < readChunksMax && bytes < maxBytes))) {
+                    bytes += chunk.sizeBytes();
                     found.add(chunk.retain());
                 }
             }
@@ -233,7 +284,7 @@ final class MemoryLog implements ReplicaLog {
 
     @Override
     public long tombstoneHorizon() {
-        return 0;
+        return tombstoneHorizon;
     }
 
     @Override
@@ -258,9 +309,10 @@ final class MemoryLog implements ReplicaLog {
 
     @Override
     public long stagedBytes() {
-        return chunks.stream()
-                .filter(chunk -> chunk.endOffset() > written)
-                .mapToLong(Chunk::sizeBytes)
-                .sum();
+        return extraStagedBytes
+                + chunks.stream()
+                        .filter(chunk -> chunk.endOffset() > written)
+                        .mapToLong(Chunk::sizeBytes)
+                        .sum();
     }
 }
