@@ -4,6 +4,7 @@ package io.varve.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.coordinator.CoordinatorLog;
+import io.varve.coordinator.ManualLoop;
 import io.varve.coordinator.core.TopicsView;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
@@ -89,6 +90,20 @@ class MemberSessionsTest {
         open(join("c", ""), back);
         settle();
         assertThat(back.heard).isNotEmpty();
+    }
+
+    @Test
+    void shouldTellAMemberOfANewAssignmentWithoutWaitingForItsHeartbeat() {
+        Stream first = new Stream();
+        open(join("a", ""), first);
+        settle();
+
+        open(join("b", ""), new Stream());
+        settle();
+
+        assertThat(first.heard)
+                .extracting(response -> response.getAssignment().getTopics(0).getPartitionsCount())
+                .containsExactly(4, 2);
     }
 
     /** Kafka's state machine would fail at every heartbeat of the group from then on. */

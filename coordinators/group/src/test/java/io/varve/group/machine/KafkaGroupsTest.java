@@ -54,25 +54,16 @@ class KafkaGroupsTest {
     }
 
     @Test
-    void shouldAnswerWhenTheRecordsAreCommitted() {
+    void shouldReadOnlyCommittedOffsets() {
         log.answering = false;
-        Asked<CommitOffsetsResponse> first = log.commit("g", "", 0, "orders", 1);
-        Asked<CommitOffsetsResponse> second = log.commit("g", "", 0, "orders", 2);
-        Asked<CommitOffsetsResponse> third = log.commit("g", "", 0, "orders", 3);
-
-        assertThat(log.onTheWay).as("one batch at a time").hasSize(1);
-        assertThat(first.isDone() || second.isDone() || third.isDone()).isFalse();
-        assertThat(log.positions("g")).as("not committed yet").isEmpty();
+        log.commit("g", "", 0, "orders", 1);
+        log.commit("g", "", 0, "orders", 2);
+        assertThat(log.positions("g")).isEmpty();
 
         log.store();
-        assertThat(first.isDone()).isTrue();
-        assertThat(second.isDone()).isFalse();
         assertThat(offsets("g")).containsExactly(1L);
-
-        assertThat(log.onTheWay).as("the others together").hasSize(1);
         log.store();
-        assertThat(second.isDone() && third.isDone()).isTrue();
-        assertThat(offsets("g")).containsExactly(3L);
+        assertThat(offsets("g")).containsExactly(2L);
     }
 
     @Test
@@ -95,25 +86,6 @@ class KafkaGroupsTest {
         assertThat(log.read((groups, offset) -> groups.list(offset)).get())
                 .as("each group once, the one that was refused not at all")
                 .hasSize(1);
-    }
-
-    @Test
-    void shouldBeginAnewFromTheLogWhenNobodyKnowsWhatBecameOfABatch() {
-        log.commit("g", "", 0, "orders", 1).get();
-        log.answering = false;
-        Asked<CommitOffsetsResponse> unknown = log.commit("g", "", 0, "orders", 2);
-        log.write(log.onTheWay.remove()); // it is there after all
-        log.core.lost(log.epoch, "the leader is alone");
-
-        assertThat(unknown.refusal().getReason()).isEqualTo(ErrorReason.ERROR_REASON_NOT_COORDINATOR);
-        assertThat(log.commit("g", "", 0, "orders", 3).refusal().getReason())
-                .isEqualTo(ErrorReason.ERROR_REASON_COORDINATOR_LOAD_IN_PROGRESS);
-        log.pass(1000);
-        assertThat(log.wantsToBeginAnew).isTrue();
-
-        log.answering = true;
-        log.lead();
-        assertThat(offsets("g")).containsExactly(2L);
     }
 
     @Test

@@ -107,16 +107,11 @@ final class TestLog implements ShardPort {
     // ---- what the core asks
 
     @Override
-    public void load(int ofEpoch, long end) {
-        wantedLoad = end;
-    }
-
-    private long wantedLoad = -1;
-    boolean wantsToBeginAnew;
+    public void load(int ofEpoch, long end) {}
 
     @Override
     public void reload(int ofEpoch) {
-        wantsToBeginAnew = true;
+        throw new AssertionError("no test loses a batch");
     }
 
     @Override

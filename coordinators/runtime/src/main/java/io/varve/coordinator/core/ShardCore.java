@@ -226,14 +226,8 @@ public final class ShardCore<M extends StateMachine> {
         timers.startRecording();
         try {
             step = operation.apply(active);
-        } catch (CoordinatorException e) {
-            reply.failed(e.error());
-            return;
         } catch (RuntimeException e) {
-            port.failed("an operation on " + name, e);
-            reply.failed(ErrorReasons.error(
-                    ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR,
-                    name + ": the operation failed; the node's log says why"));
+            reply.failed(errorOf(e));
             return;
         } finally {
             changes = timers.stopRecording();
@@ -257,9 +251,19 @@ public final class ShardCore<M extends StateMachine> {
         }
         try {
             reply.answered(operation.apply(Objects.requireNonNull(machine), committedOffset));
-        } catch (CoordinatorException e) {
-            reply.failed(e.error());
+        } catch (RuntimeException e) {
+            reply.failed(errorOf(e));
         }
+    }
+
+    private Error errorOf(RuntimeException thrown) {
+        if (thrown instanceof CoordinatorException expected) {
+            return expected.error();
+        }
+        port.failed("an operation on " + name, thrown);
+        return ErrorReasons.error(
+                ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR,
+                name + ": the operation failed; the node's log says why");
     }
 
     /** Runs the operations of all timers that are due. */

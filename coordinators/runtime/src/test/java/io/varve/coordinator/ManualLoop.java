@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.coordinator;
+
+import io.varve.loop.Loop;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** A loop that runs on the test's thread, with one event per turn and a clock that the test moves. */
+public final class ManualLoop implements Loop, Loop.Factory {
+    private final Deque<Runnable> events = new ArrayDeque<>();
+    private final TreeMap<Long, List<Runnable>> scheduled = new TreeMap<>();
+    private long nowNanos;
+    private Runnable endOfTurn = () -> {};
+
+    @Override
+    public Loop open(String name, Runnable end, Consumer<Throwable> onFailure) {
+        endOfTurn = end;
+        return this;
+    }
+
+    /** Moves the clock, and runs what is due. */
+    public void advance(long millis) {
+        nowNanos += TimeUnit.MILLISECONDS.toNanos(millis);
+        Map<Long, List<Runnable>> due = scheduled.headMap(nowNanos, true);
+        due.values().forEach(events::addAll);
+        due.clear();
+        runUntilIdle();
+    }
+
+    public void runUntilIdle() {
+        for (Runnable event = events.poll(); event != null; event = events.poll()) {
+            event.run();
+            endOfTurn.run();
+        }
+    }
+
+    @Override
+    public void post(Runnable event) {
+        events.add(event);
+    }
+
+    @Override
+    public boolean offer(Runnable event) {
+        return events.add(event);
+    }
+
+    @Override
+    public void schedule(long delayNanos, Runnable event) {
+        scheduled
+                .computeIfAbsent(nowNanos + delayNanos, at -> new ArrayList<>())
+                .add(event);
+    }
+
+    @Override
+    public long nowNanos() {
+        return nowNanos;
+    }
+
+    @Override
+    public long nowMillis() {
+        return 1000 + TimeUnit.NANOSECONDS.toMillis(nowNanos);
+    }
+
+    @Override
+    public void assertCurrent() {}
+
+    @Override
+    public void close() {}
+}
