@@ -21,10 +21,10 @@ import java.util.Set;
 
 /** The group members whose streams end on this node. It sends heartbeats for them when their group changes. Confined to the coordinator's loop. */
 final class MemberSessions {
-    /** A member that was silent for so many heartbeats is not spoken for any more, so that its session can run out. */
+    /** The node stops sending heartbeats for a member that has missed this many, so that its session can expire. */
     private static final int SILENT_HEARTBEATS = 3;
 
-    private static final int LEAVES_FOR_A_WHILE = -2;
+    private static final int STATIC_LEAVE_EPOCH = -2;
     private static final int GONE_MAX = 10_000;
 
     private record Instance(String group, String name) {}
@@ -32,7 +32,7 @@ final class MemberSessions {
     private final GroupSettings settings;
     private final Coordinator<KafkaGroups> coordinator;
     private final Map<String, Map<String, MemberSession>> sessions = new HashMap<>();
-    /** Static members whose streams broke off, by name; the newest ones. */
+    /** The member ids of the static members whose streams broke most recently. */
     private final Map<Instance, String> gone = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1;
 
@@ -62,7 +62,7 @@ final class MemberSessions {
         while (!toTell.isEmpty()) {
             List<MemberSession> now = List.copyOf(toTell);
             toTell.clear();
-            now.forEach(this::goOn);
+            now.forEach(this::sendNext);
         }
     }
 
@@ -72,7 +72,7 @@ final class MemberSessions {
         all.forEach(session -> end(session, error));
     }
 
-    /** A stream began with this heartbeat. One of the same member that is open ends: the client has left it. */
+    /** Starts a session with a stream's first heartbeat. An older stream of the same member ends, because the client has abandoned it. */
     MemberSession open(GroupClient caller, HeartbeatRequest first, MemberSession.Listener listener) {
         MemberSession session = new MemberSession(caller, listener, first);
         MemberSession before = sessions.computeIfAbsent(session.group, group -> new HashMap<>())
@@ -84,7 +84,7 @@ final class MemberSessions {
                     "group " + session.group + ": the member has a newer stream"));
         }
         if (first.getMemberEpoch() > 0) {
-            gone.remove(new Instance(session.group, session.instance), session.member); // it was only its stream
+            gone.remove(new Instance(session.group, session.instance), session.member); // Only the stream had failed.
         }
         heartbeat(session, first);
         return session;
@@ -104,7 +104,7 @@ final class MemberSessions {
                             + " heartbeats without an answer, the most is " + MemberSession.UNANSWERED_MAX));
         } else {
             session.asked.add(request);
-            goOn(session);
+            sendNext(session);
         }
     }
 
@@ -112,7 +112,7 @@ final class MemberSessions {
         return ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_REQUEST, why);
     }
 
-    /** The stream is gone. The member is not: its session's time runs. */
+    /** Forgets a stream. The member stays in its group until its session times out. */
     void close(MemberSession session) {
         if (!session.ended && !session.instance.isEmpty() && session.epoch > 0) {
             gone.put(new Instance(session.group, session.instance), session.member);
@@ -142,7 +142,7 @@ final class MemberSessions {
         }
     }
 
-    private void goOn(MemberSession session) {
+    private void sendNext(MemberSession session) {
         HeartbeatRequest next = session.underWay || session.ended ? null : session.next();
         if (next == null) {
             return;
@@ -166,7 +166,7 @@ final class MemberSessions {
                         if (own || news) {
                             session.tell(response);
                         }
-                        if (response.getMemberEpoch() < 0) { // it has left: there is nobody to speak for any more
+                        if (response.getMemberEpoch() < 0) { // The member has left the group.
                             close(session);
                         } else {
                             toTell.add(session);
@@ -188,13 +188,13 @@ final class MemberSessions {
                 });
     }
 
-    /** The static member of this name lost its stream: its process is gone, and the one that joins is its successor. */
+    /** Removes a static member whose stream broke, so that its successor can join without waiting for the session timeout. */
     private void release(MemberSession successor, String before, Error refusal) {
         HeartbeatRequest leave = HeartbeatRequest.newBuilder()
                 .setGroup(successor.group)
                 .setMemberId(before)
                 .setInstanceId(successor.instance)
-                .setMemberEpoch(LEAVES_FOR_A_WHILE)
+                .setMemberEpoch(STATIC_LEAVE_EPOCH)
                 .build();
         coordinator.writeNow(
                 GroupSettings.partitionOf(successor.group),
@@ -202,7 +202,7 @@ final class MemberSessions {
                 new Reply<>() {
                     @Override
                     public void answered(HeartbeatResponse response) {
-                        goOn(successor);
+                        sendNext(successor);
                     }
 
                     @Override
@@ -213,8 +213,8 @@ final class MemberSessions {
     }
 
     /**
-     * A client whose stream broke may have missed epochs. It is one and the same, since only it knows its member id and has no other stream, so it goes on
-     * from the present one instead of losing what it reads.
+     * A client whose stream broke may have missed epochs. Only that client knows the member id, and it has no other stream, so it continues at the current
+     * epoch instead of losing its partitions.
      */
     private static Step<HeartbeatResponse> heartbeat(
             KafkaGroups groups, MemberSession session, HeartbeatRequest request) {
