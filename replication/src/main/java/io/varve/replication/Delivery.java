@@ -13,6 +13,11 @@ import io.netty.buffer.ByteBuf;
  */
 public record Delivery(
         ByteBuf batches, long nextOffset, long highWatermark, long logStartOffset, int leaderEpoch, long readNanos) {
+    /** The memory that the buffer occupies, which can exceed its size after a read from the disk. */
+    public int memoryBytes() {
+        return batches.capacity();
+    }
+
     public int sizeBytes() {
         return batches.readableBytes();
     }

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * appended, on the loop; behind the tail from the files, on the pool for cold reads, one read at a time. Its position moves on the loop only and every
  * batch goes through it, so that a change between the two neither repeats nor leaves out a batch.
  *
- * <p>Two limits hold it back: the credit that the consumer gave, and the window of bytes delivered but not yet {@link #consumed}. Each lets one whole
- * batch through while anything is left of it.
+ * <p>Three limits apply: the consumer's credit, the window of bytes that were delivered but not yet {@link #consumed}, and the listener's
+ * {@link ReadListener#permit permit}. Each lets one whole batch through while anything is left of it.
  *
  * <p>*Thread-safe*; every other field and method is *confined to the partition loop*.
  */
@@ -47,6 +47,7 @@ public final class PartitionReader {
     private boolean compared; // what was read before with what is here
     private boolean ended;
     private boolean reading; // a cold read is under way
+    private boolean paused; // the last read was not permitted, or is still asking
     private long readBegan;
 
     PartitionReader(ReadSource source, ReadRequest request, ReadListener listener) {
@@ -70,6 +71,14 @@ public final class PartitionReader {
     public void consumed(long bytes) {
         consumedBytes.addAndGet(bytes);
         wakeIfStarved();
+    }
+
+    /** Lets a reader whose read was not permitted ask again. */
+    public void resume() {
+        source.loop().post(() -> {
+            paused = false;
+            pumpGuarded();
+        });
     }
 
     /** Ends it without a word to the listener. A delivery that is under way may still arrive. Idempotent. */
@@ -113,7 +122,7 @@ public final class PartitionReader {
                 end(refused.reason(), refused.message());
                 return;
             }
-            if (position >= source.highWatermark()) { // P17, P18: wait, also in (hw, leo]
+            if (paused || position >= source.highWatermark()) { // P17, P18: wait, also in (hw, leo]
                 announce();
                 return;
             }
@@ -191,11 +200,21 @@ public final class PartitionReader {
         }
     }
 
-    private void deliverUpTo(int maxBytes) {
+    private void deliverUpTo(int wantedBytes) {
         long highWatermark = source.highWatermark();
+        Chunk first = source.tail().find(position);
+        if (first == null || first.endOffset() > highWatermark) {
+            readCold(wantedBytes, highWatermark);
+            return;
+        }
+        int maxBytes = listener.permit(wantedBytes);
+        if (maxBytes == 0) {
+            paused = true;
+            return;
+        }
         long end = position;
         int bytes = 0;
-        for (Chunk chunk = source.tail().find(end);
+        for (Chunk chunk = first;
                 chunk != null
                         && chunk.endOffset() <= highWatermark
                         && gathered.size() < CHUNKS_MAX
@@ -205,11 +224,8 @@ public final class PartitionReader {
             bytes += chunk.sizeBytes();
             end = chunk.endOffset();
         }
-        if (gathered.isEmpty()) {
-            readCold(maxBytes, highWatermark);
-            return;
-        }
         ByteBuf batches = share();
+        listener.onRead(batches.capacity());
         position = end;
         deliver(batches, 0);
     }
@@ -246,21 +262,24 @@ public final class PartitionReader {
                 readNanos);
     }
 
-    private void readCold(int maxBytes, long highWatermark) {
+    private void readCold(int wantedBytes, long highWatermark) {
         reading = true;
+        paused = true; // Set in advance, so that a resume that overtakes the refusal is not lost.
         readBegan = System.nanoTime();
         long from = position;
         source.runtime().coldReads().execute(() -> {
             ByteBuf batches = null;
             Throwable failure = null;
             try {
-                if (!closed) {
+                int maxBytes = closed ? 0 : listener.permit(wantedBytes);
+                if (maxBytes > 0) {
                     batches = source.log()
                             .read(
                                     from,
                                     maxBytes,
                                     highWatermark,
                                     source.runtime().allocator());
+                    listener.onRead(batches.capacity());
                 }
             } catch (Throwable t) {
                 failure = t;
@@ -286,6 +305,8 @@ public final class PartitionReader {
                 batches.release();
             } else if (failure != null && !closed && !ended) {
                 endByColdFailure(failure);
+            } else {
+                pump();
             }
             return;
         }
@@ -296,6 +317,7 @@ public final class PartitionReader {
                     + " below the high watermark ended at " + end);
         }
         position = end;
+        paused = false;
         deliver(batches, System.nanoTime() - readBegan);
         pump();
     }

@@ -6,6 +6,17 @@ package io.varve.replication;
  * throw, or frame a message.
  */
 public interface ReadListener {
+    /**
+     * Returns how many bytes the reader may read now. It gets at least one batch for any positive number, and after 0 it pauses until
+     * {@link PartitionReader#resume}. Called directly before each read, on the thread that reads.
+     */
+    default int permit(int wantedBytes) {
+        return wantedBytes;
+    }
+
+    /** Reports the {@link Delivery#memoryBytes} of a permitted read, directly after it and on the same thread. */
+    default void onRead(int memoryBytes) {}
+
     /** The receiver owns the delivery's buffer, also when it has lost interest. */
     void onDelivery(Delivery delivery);
 

@@ -5,6 +5,7 @@ import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AccessRule;
 import io.varve.metadata.access.AccessRules;
 import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.v1.Operation;
@@ -64,14 +65,16 @@ public final class AccessControl {
         return now.image().isDecided() ? now.image().mode() : firstMode;
     }
 
+    Quota quota(String principal) {
+        return image.get().security().quota(principal);
+    }
+
     int produced(String principal, long bytes) {
-        return producers.charge(
-                principal, image.get().security().quota(principal).produce(), bytes);
+        return producers.charge(principal, quota(principal).produce(), bytes);
     }
 
     int consumed(String principal, long bytes) {
-        return consumers.charge(
-                principal, image.get().security().quota(principal).consume(), bytes);
+        return consumers.charge(principal, quota(principal).consume(), bytes);
     }
 
     /** The same object as long as nothing has changed. */

@@ -24,6 +24,7 @@ public final class Caller {
     /** How long the node works on a request that has no deadline of its own. */
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
+    private static final int DESCRIBED_CHARS_MAX = 100;
     private static final Origin NODE = new Origin("", InetAddress.getLoopbackAddress());
 
     private final @Nullable AccessControl control; // null for the node itself
@@ -92,6 +93,12 @@ public final class Caller {
         return Duration.ofNanos(Math.max(0, deadlineNanos - System.nanoTime()));
     }
 
+    /** Names the client for operators. The text is safe to print. */
+    public String describe() {
+        String id = clientId.isEmpty() ? "" : " (client \"" + ClientText.escaped(clientId, DESCRIBED_CHARS_MAX) + "\")";
+        return ClientText.escaped(principal(), DESCRIBED_CHARS_MAX) + " at " + origin.host() + id;
+    }
+
     String call() {
         return call;
     }
@@ -108,6 +115,11 @@ public final class Caller {
     /** Charges the consume quota, and returns the milliseconds that the client must now wait. */
     public int consumed(long bytes) {
         return control == null ? 0 : control.consumed(who.principal(), bytes);
+    }
+
+    /** The consume quota in bytes per second; 0 for none. */
+    public long consumeQuota() {
+        return control == null ? 0 : control.quota(who.principal()).consume();
     }
 
     /**
@@ -166,11 +178,6 @@ public final class Caller {
     private boolean readsByPattern(String topic) {
         return sees(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic)
                 && may(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic);
-    }
-
-    /** Identifies the current ACLs: decisions stay valid while this returns the same object. */
-    public @Nullable Object aclVersion() {
-        return control == null ? null : control.rules();
     }
 
     private Error error(Operation operation, Resource resource, String name) {

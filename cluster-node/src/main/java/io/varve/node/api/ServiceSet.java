@@ -3,10 +3,8 @@ package io.varve.node.api;
 
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
+import io.varve.grpc.data.DataServices;
 import io.varve.grpc.security.LoginGrpcService;
-import io.varve.node.data.ConsumeGrpcService;
-import io.varve.node.data.ProduceGrpcService;
-import io.varve.node.data.RecordGrpcService;
 import io.varve.node.groups.GroupGrpcService;
 import java.util.List;
 import java.util.stream.Stream;
@@ -17,9 +15,7 @@ public record ServiceSet(
         ConfigGrpcService configs,
         ForOperators operators,
         MetadataGrpcService metadata,
-        ProduceGrpcService produce,
-        ConsumeGrpcService consume,
-        RecordGrpcService records,
+        DataServices data,
         GroupGrpcService groups) {
 
     /** Those that operators and their tools ask. <i>Thread-safe.</i> */
@@ -31,28 +27,26 @@ public record ServiceSet(
             LoginGrpcService logins) {}
 
     public List<ServerServiceDefinition> definitions() {
-        return Stream.<BindableService>of(
-                        topics,
-                        configs,
-                        operators.cluster(),
-                        operators.placement(),
-                        operators.quorum(),
-                        operators.security(),
-                        operators.logins(),
-                        metadata,
-                        produce,
-                        consume,
-                        records,
-                        groups)
-                .map(BindableService::bindService)
+        return Stream.concat(
+                        Stream.<BindableService>of(
+                                        topics,
+                                        configs,
+                                        operators.cluster(),
+                                        operators.placement(),
+                                        operators.quorum(),
+                                        operators.security(),
+                                        operators.logins(),
+                                        metadata,
+                                        groups)
+                                .map(BindableService::bindService),
+                        data.definitions().stream())
                 .toList();
     }
 
     /** Ends the streams, which would otherwise go on for ever. */
     public void endStreams() {
         metadata.watchers().close();
-        produce.close();
-        consume.close();
+        data.close();
         groups.close();
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.api;
 
-import io.grpc.Deadline;
 import io.grpc.stub.StreamObserver;
+import io.varve.broker.data.RecordDeletions;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
 import io.varve.grpc.call.CallContext;
@@ -16,7 +16,6 @@ import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.KafkaConfigs;
 import io.varve.metadata.topic.TopicConfigs;
 import io.varve.metadata.topic.TopicNames;
-import io.varve.node.data.RecordDeletions;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.CreatePartitionsRequest;
@@ -50,7 +49,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Topics: asks the controller for changes, answers questions from the image. <i>Thread-safe.</i> */
@@ -178,10 +176,7 @@ public final class TopicGrpcService extends TopicServiceGrpc.TopicServiceImplBas
     @Override
     public void deleteRecords(DeleteRecordsRequest request, StreamObserver<DeleteRecordsResponse> observer) {
         requireItems("partitions", request.getPartitionsCount());
-        Replies.send(
-                deletions.delete(
-                        request, Deadline.after(CallContext.caller().timeLeft().toNanos(), TimeUnit.NANOSECONDS)),
-                observer);
+        Replies.send(deletions.delete(request, CallContext.caller().timeLeft()), observer);
     }
 
     @Override

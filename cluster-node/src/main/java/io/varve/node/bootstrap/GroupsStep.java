@@ -5,12 +5,13 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.coordinator.PartitionCoordinatorLog;
+import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.data.PartitionQueries;
+import io.varve.broker.peer.PeerCalls;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.image.FeatureRange;
-import io.varve.node.data.LeaderCalls;
-import io.varve.node.data.PartitionLookup;
 import io.varve.node.groups.GroupForwardGrpcService;
 import io.varve.node.groups.GroupGrpcService;
 import io.varve.node.groups.GroupWatch;
@@ -70,7 +71,7 @@ final class GroupsStep implements NodeStep {
     }
 
     /** The public service; the one for other nodes is added to their port. */
-    GroupGrpcService service(PartitionLookup lookup, LeaderCalls others) {
+    GroupGrpcService service(PartitionLookup lookup, PartitionQueries offsets, PeerCalls others) {
         InternalTopic coordinators = led();
         InternalTopicCreator made = new InternalTopicCreator(
                 GroupSettings.TOPIC,
@@ -92,6 +93,7 @@ final class GroupsStep implements NodeStep {
                 coordinators,
                 made,
                 lookup,
+                offsets,
                 others,
                 base.threads().network().workers(),
                 base.threads().calls());

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.netty.buffer.PooledByteBufAllocator;
-import io.varve.broker.error.BrokerException;
+import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.data.RecordDeletions;
+import io.varve.broker.peer.PeerCalls;
+import io.varve.grpc.data.DataServices;
 import io.varve.grpc.security.LoginGrpcService;
 import io.varve.kafka.port.KafkaNode;
 import io.varve.metadata.MetadataSource;
-import io.varve.metadata.command.BrokerRef;
-import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.topic.TopicLimits;
 import io.varve.node.api.AskedLeaders;
 import io.varve.node.api.ClusterGrpcService;
@@ -32,27 +33,13 @@ import io.varve.node.api.TopicGrpcService;
 import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.NodeSetting;
-import io.varve.node.data.AppendGate;
-import io.varve.node.data.ByteBudget;
-import io.varve.node.data.ConsumeGrpcService;
-import io.varve.node.data.DataLimits;
-import io.varve.node.data.DataObservers;
-import io.varve.node.data.DataPlane;
-import io.varve.node.data.DeletedTopics;
-import io.varve.node.data.ForwardGrpcService;
-import io.varve.node.data.ForwardedCalls;
-import io.varve.node.data.KafkaRecords;
-import io.varve.node.data.LeaderCalls;
-import io.varve.node.data.ProduceGrpcService;
-import io.varve.node.data.ProducerIds;
-import io.varve.node.data.RecordDeletions;
-import io.varve.node.data.RecordGrpcService;
 import io.varve.node.groups.GroupGrpcService;
 import io.varve.node.http.NodeHealth;
 import io.varve.node.metrics.NodeMetrics;
-import io.varve.node.metrics.RefusedBatchMetrics;
+import io.varve.node.partition.HostedPartition;
+import io.varve.node.partition.PartitionTable;
+import io.varve.node.peer.GrpcPeerCalls;
 import io.varve.node.peer.PeerChannels;
-import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.proto.Release;
 import io.varve.proto.internal.v1.InspectDiskResponse;
@@ -62,7 +49,6 @@ import io.varve.proto.v1.NodeDisk;
 import io.varve.proto.v1.NodeDiskStatus;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the public services, which every listener then serves. */
@@ -116,22 +102,26 @@ final class ServicesStep implements NodeStep {
                 source::image, identity(), base.threads().tasks());
         changes.listen(metadata.watchers()::imageChanged);
         LeaderViews leaders = leaders();
-        DataPlane plane = plane(source);
-        LeaderCalls elsewhere = leaders(plane);
+        PartitionTable table = partitions.partitions().table();
+        PartitionLookup lookup = new PartitionLookup(
+                config.identity().id(),
+                (topic, partition) -> table.find(topic, partition)
+                        .map(HostedPartition::partition)
+                        .orElse(null),
+                source::image);
+        PeerCalls elsewhere = new GrpcPeerCalls(
+                config.identity().id(), node -> base.peers().channels().channel(node, PeerChannels.Use.CALLS));
+        DataPlane plane = DataPlanes.create(base, lookup, elsewhere, disk, metrics);
         TopicGrpcService topics = new TopicGrpcService(
                 base.controller().controller(),
                 source::image,
                 partitions.partitions().follower()::whenApplied,
                 leaders,
-                new RecordDeletions(plane.lookup(), elsewhere),
+                new RecordDeletions(plane),
                 config.cluster().topicDefaults(),
                 config.memory().maxBatchBytes());
-        GroupGrpcService groupCalls = groups.service(plane.lookup(), elsewhere);
+        GroupGrpcService groupCalls = groups.service(lookup, plane.queries(), elsewhere);
         ClusterGrpcService cluster = cluster(source, leaders, groupCalls);
-        ProducerIdBlocks idBlocks = new ProducerIdBlocks(this::allocateProducerIds);
-        ProducerIds producerIds = producerIds(idBlocks);
-        DeletedTopics deleted = new DeletedTopics(idBlocks::retireBelow);
-        source.listen(deleted);
         set = new ServiceSet(
                 topics,
                 configs(source),
@@ -146,15 +136,13 @@ final class ServicesStep implements NodeStep {
                         security(source),
                         new LoginGrpcService(base.access().authentication())),
                 metadata,
-                new ProduceGrpcService(plane, producerIds),
-                new ConsumeGrpcService(plane, elsewhere),
-                new RecordGrpcService(plane, elsewhere),
+                new DataServices(plane),
                 groupCalls);
         kafka = new KafkaNode(
                 config.identity().id(),
                 base.data().directory().identity().clusterId(),
                 source::image,
-                new KafkaRecords(plane, producerIds, deleted),
+                plane,
                 new KafkaAdministration(
                         set,
                         this::ownDisk,
@@ -164,7 +152,6 @@ final class ServicesStep implements NodeStep {
                 groups.coordinator(),
                 groups::ready,
                 base.access().authentication());
-        base.peers().listener().add(new ForwardGrpcService(plane));
     }
 
     private ConfigGrpcService configs(MetadataSource source) {
@@ -176,15 +163,6 @@ final class ServicesStep implements NodeStep {
                 partitions.partitions().follower()::whenApplied,
                 new NodeSettings(config.identity().id(), own, base.peers().channels(), AskedLeaders.PATIENCE),
                 config.memory().maxBatchBytes());
-    }
-
-    private LeaderCalls leaders(DataPlane plane) {
-        PeerChannels channels = base.peers().channels();
-        return new ForwardedCalls(
-                config.identity().id(),
-                plane.lookup(),
-                node -> channels.channel(node, PeerChannels.Use.CALLS),
-                plane.limits());
     }
 
     ServiceSet set() {
@@ -305,45 +283,5 @@ final class ServicesStep implements NodeStep {
                 config.memory().maxBatchBytes(),
                 MAX_IN_FLIGHT_BATCHES,
                 TopicLimits.MAX_PARTITIONS);
-    }
-
-    private DataPlane plane(MetadataSource source) {
-        return new DataPlane(
-                new TableLookup(partitions.partitions().table(), source::image),
-                new Gate(disk),
-                new ByteBudget(config.memory().chunkBudgetBytes()),
-                base.threads().network().workers(),
-                base.threads().calls(),
-                PooledByteBufAllocator.DEFAULT,
-                DataLimits.forBatchesUpTo(config.memory().maxBatchBytes()),
-                new DataObservers(metrics.times(), new RefusedBatchMetrics(metrics.registry())));
-    }
-
-    /** Appends are taken as far as the disk lets them. */
-    private record Gate(DiskWatch disk) implements AppendGate {
-
-        @Override
-        public @Nullable String refusal() {
-            return disk.refusal();
-        }
-
-        @Override
-        public int throttleMillis() {
-            return disk.throttleMillis();
-        }
-    }
-
-    private CompletableFuture<CommandResult.ProducerIds> allocateProducerIds() {
-        BrokerRef self = base.broker().broker();
-        return base.controller().controller().allocateProducerIds(self.nodeId(), self.brokerEpoch());
-    }
-
-    private static ProducerIds producerIds(ProducerIdBlocks blocks) {
-        return () -> blocks.next().handle((id, failure) -> {
-            if (failure != null) {
-                throw new BrokerException(BrokerException.errorOf(failure));
-            }
-            return id;
-        });
     }
 }

@@ -20,11 +20,15 @@ final class ThreadsStep implements NodeStep {
     /** One for what other voters ask, one for what this one tells. */
     private static final int VOTER_NOTES = 2;
 
+    /** A recompression holds up to 16 MiB of records about three times, and must leave half of the heap to others. */
+    private static final long HEAP_PER_CODEC_THREAD = 96L << 20;
+
     private final NodeConfig config;
     private @Nullable LoopGroup loops;
     private @Nullable EventLoops network;
     private @Nullable ExecutorService coldReads;
     private @Nullable ExecutorService calls;
+    private @Nullable ExecutorService codecs;
     private @Nullable ExecutorService voterNotes;
     private final TaskWatch tasks;
     private @Nullable SteadyTimer timer;
@@ -48,8 +52,20 @@ final class ThreadsStep implements NodeStep {
                 config.threads().partitionLoops(), config.memory().tailCacheBytes(), NetworkLoop.factory(carrying));
         coldReads = ThreadPools.fixed("cold-read", config.threads().coldReads());
         calls = ThreadPools.fixed("call", 2 * config.threads().network());
+        codecs = ThreadPools.fixed("codec", codecThreads());
         voterNotes = ThreadPools.fixed("voter-note", VOTER_NOTES);
         timer = new SteadyTimer("timer", tasks);
+    }
+
+    /** One per core, as far as the heap allows. */
+    private static int codecThreads() {
+        Runtime runtime = Runtime.getRuntime();
+        return (int) Math.max(1, Math.min(runtime.availableProcessors(), runtime.maxMemory() / HEAP_PER_CODEC_THREAD));
+    }
+
+    /** Recompresses the batches of topics that set a compression type. */
+    ExecutorService codecs() {
+        return Objects.requireNonNull(codecs);
     }
 
     LoopGroup loops() {
@@ -88,6 +104,7 @@ final class ThreadsStep implements NodeStep {
         timer().shutdownNow();
         timer().awaitTermination(TIMER_STOP_SECONDS, TimeUnit.SECONDS);
         ThreadPools.stop("call", calls());
+        ThreadPools.stop("codec", codecs());
         ThreadPools.stop("voter-note", voterNotes());
         network().close();
         loops().close();

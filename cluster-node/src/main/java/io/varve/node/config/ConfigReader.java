@@ -98,6 +98,7 @@ public final class ConfigReader {
                 values.take(SettingKeys.NETWORK_THREADS));
         var memory = new MemoryConfig(
                 values.take(SettingKeys.CHUNK_BUDGET),
+                values.take(SettingKeys.READ_BUDGET),
                 values.take(SettingKeys.TAIL_CACHE),
                 Math.toIntExact(values.take(SettingKeys.MAX_BATCH)));
         if (memory.maxBatchBytes() > memory.chunkBudgetBytes()) {

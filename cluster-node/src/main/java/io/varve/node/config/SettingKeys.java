@@ -115,6 +115,12 @@ final class SettingKeys {
 
     static final SettingKey<Long> CHUNK_BUDGET = bytes(
             "chunk.budget.bytes", 64 * MIB, MIB, 64 * GIB, "whoever gives the node more direct memory for producers");
+    static final SettingKey<Long> READ_BUDGET = bytes(
+            "read.budget.bytes",
+            64 * MIB,
+            MIB,
+            64 * GIB,
+            "Direct memory for records that were read and that consumers have not received yet. Raise it for many consumers that read at once.");
     static final SettingKey<Long> TAIL_CACHE =
             bytes("tail.cache.bytes", 64 * MIB, 0, 64 * GIB, "whoever gives the node more direct memory for consumers");
     static final SettingKey<Long> MAX_BATCH = bytes(
@@ -217,6 +223,7 @@ final class SettingKeys {
             PARTITION_LOOPS,
             NETWORK_THREADS,
             CHUNK_BUDGET,
+            READ_BUDGET,
             TAIL_CACHE,
             MAX_BATCH,
             DISK_SOFT,

@@ -5,9 +5,11 @@ import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.security.Caller;
 import io.varve.group.GroupClient;
 import io.varve.group.GroupSettings;
-import io.varve.node.data.LeaderCalls;
+import io.varve.grpc.call.Replies;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardGroupCallRequest;
 import io.varve.proto.internal.v1.ForwardGroupCallResponse;
@@ -30,8 +32,10 @@ import io.varve.proto.v1.HeartbeatRequest;
 import io.varve.proto.v1.HeartbeatResponse;
 import io.varve.proto.v1.ListGroupsRequest;
 import io.varve.proto.v1.ListGroupsResponse;
+import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.RemoveMembersRequest;
 import io.varve.proto.v1.RemoveMembersResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -52,9 +56,9 @@ final class GroupCalls {
     private final InternalTopic coordinators;
     private final InternalTopicCreator topic;
     private final LocalGroups here;
-    private final LeaderCalls others;
+    private final PeerCalls others;
 
-    GroupCalls(InternalTopic coordinators, InternalTopicCreator topic, LocalGroups here, LeaderCalls others) {
+    GroupCalls(InternalTopic coordinators, InternalTopicCreator topic, LocalGroups here, PeerCalls others) {
         this.coordinators = coordinators;
         this.topic = topic;
         this.here = here;
@@ -72,6 +76,12 @@ final class GroupCalls {
         }
 
         /** Another node may hang, and a client that is told so asks again, by then perhaps another one. */
+        Duration timeLeft() {
+            return deadline == null
+                    ? Caller.DEFAULT_TIMEOUT
+                    : Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS));
+        }
+
         Deadline patience() {
             Deadline mine = Deadline.after(PATIENCE_SECONDS, TimeUnit.SECONDS);
             return deadline == null ? mine : mine.minimum(deadline);
@@ -143,7 +153,7 @@ final class GroupCalls {
             }
             return leader == 0 || !asker.forward()
                     ? CompletableFuture.failedFuture(ErrorReasons.toStatus(coordinators.notHere(group, leader)))
-                    : others.group(leader, forwarded.build(), asker.patience()).thenApply(answer);
+                    : forward(leader, forwarded.build(), asker.patience()).thenApply(answer);
         });
     }
 
@@ -174,8 +184,7 @@ final class GroupCalls {
                         "some groups have no coordinator at this moment", "varve cluster health says why"))));
             } else if (asker.forward(!request.hasAllowForward() || request.getAllowForward())
                     .forward()) {
-                parts.add(others.group(
-                                node, asker.request().setListGroups(request).build(), asker.patience())
+                parts.add(forward(node, asker.request().setListGroups(request).build(), asker.patience())
                         .thenApply(ForwardGroupCallResponse::getListGroups)
                         .exceptionally(failure -> missing(lost(node, failure))));
             }
@@ -267,7 +276,7 @@ final class GroupCalls {
                                 group, topic.exists() ? coordinators.notHere(group, node) : unknown(group)))
                         .toList());
             } else {
-                results = others.group(node, forwarded.apply(part).build(), asker.patience())
+                results = forward(node, forwarded.apply(part).build(), asker.patience())
                         .thenApply(answer);
             }
             parts.add(results.handle((all, failure) -> {
@@ -306,5 +315,14 @@ final class GroupCalls {
                 .orElseGet(() -> ErrorReasons.error(
                         ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
                         "node " + node + " did not answer: " + cause.getMessage()));
+    }
+
+    private CompletableFuture<ForwardGroupCallResponse> forward(
+            int node, ForwardGroupCallRequest request, Deadline deadline) {
+        Duration timeout = Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS));
+        return others.forward(node, request, ForwardGroupCallResponse.class, timeout, Outcome.OUTCOME_INDETERMINATE)
+                .exceptionally(failure -> {
+                    throw Replies.status(failure);
+                });
     }
 }

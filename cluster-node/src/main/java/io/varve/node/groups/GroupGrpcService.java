@@ -7,14 +7,14 @@ import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoopGroup;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.data.PartitionQueries;
+import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupClient;
 import io.varve.group.GroupCoordinator;
 import io.varve.grpc.call.CallContext;
 import io.varve.grpc.call.Replies;
-import io.varve.node.data.LeaderCalls;
-import io.varve.node.data.LeaderOffsets;
-import io.varve.node.data.PartitionLookup;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
 import io.varve.proto.v1.DeleteGroupsRequest;
@@ -65,13 +65,14 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
             InternalTopic coordinators,
             InternalTopicCreator topic,
             PartitionLookup lookup,
-            LeaderCalls others,
+            PartitionQueries offsets,
+            PeerCalls others,
             EventLoopGroup workers,
             Executor answers) {
         this.coordinator = coordinator;
         LocalGroups here = new LocalGroups(coordinator, coordinators);
         this.calls = new GroupCalls(coordinators, topic, here, others);
-        LeaderOffsets offsets = new LeaderOffsets(lookup, others);
+
         this.lags = new GroupLags(offsets, System::currentTimeMillis);
         this.watch = new GroupWatch(here, lags);
         this.resets = new OffsetResets(calls, lookup, offsets);
@@ -157,7 +158,7 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
         return calls.describe(asker, request)
                 .thenApply(groups -> groups.stream().map(visible::of).toList())
                 .thenCompose(groups -> request.getIncludeLag()
-                        ? lags.fill(groups, asker.deadline())
+                        ? lags.fill(groups, asker.timeLeft())
                         : CompletableFuture.completedFuture(groups));
     }
 

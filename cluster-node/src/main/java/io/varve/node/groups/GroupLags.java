@@ -1,32 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.groups;
 
-import io.grpc.Deadline;
-import io.varve.node.data.LeaderOffsets;
+import io.varve.broker.data.PartitionQueries;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.GroupOffset;
 import io.varve.proto.v1.OffsetQuery;
 import io.varve.proto.v1.OffsetResult;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** How far groups are behind, in records and in time, as the leaders of their partitions say. *Thread-safe.* */
 final class GroupLags {
-    private final LeaderOffsets offsets;
+    private final PartitionQueries offsets;
     private final LongSupplier clockMillis;
 
-    GroupLags(LeaderOffsets offsets, LongSupplier clockMillis) {
+    GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
         this.offsets = offsets;
         this.clockMillis = clockMillis;
     }
 
     /** The same groups, with the lag of each position. */
-    CompletableFuture<List<GroupDescription>> fill(List<GroupDescription> groups, @Nullable Deadline deadline) {
+    CompletableFuture<List<GroupDescription>> fill(List<GroupDescription> groups, Duration deadline) {
         List<GroupOffset> all = groups.stream()
                 .flatMap(group -> group.getOffsetsList().stream())
                 .toList();
@@ -77,7 +76,7 @@ final class GroupLags {
     }
 
     private CompletableFuture<List<GroupOffset>> timed(
-            List<GroupOffset> counted, List<OffsetResult> ends, @Nullable Deadline deadline) {
+            List<GroupOffset> counted, List<OffsetResult> ends, Duration deadline) {
         List<Integer> behind = new ArrayList<>();
         List<OffsetQuery> next = new ArrayList<>();
         for (int i = 0; i < counted.size(); i++) {

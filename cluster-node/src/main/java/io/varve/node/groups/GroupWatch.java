@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.groups;
 
+import io.varve.broker.security.Caller;
 import io.varve.proto.v1.DescribeGroupsRequest;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.GroupListing;
@@ -46,7 +47,7 @@ public final class GroupWatch {
                                 .sorted()
                                 .toList())
                         .build()))
-                .thenCompose(described -> lags.fill(some(described.getGroupsList()), null))
+                .thenCompose(described -> lags.fill(some(described.getGroupsList()), Caller.DEFAULT_TIMEOUT))
                 .thenAccept(filled -> seen = filled);
     }
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.groups;
 
-import io.varve.node.data.LeaderOffsets;
-import io.varve.node.data.PartitionLookup;
+import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.data.PartitionQueries;
+import io.varve.metadata.image.TopicImage;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommittedOffset;
@@ -31,9 +32,9 @@ final class OffsetResets {
 
     private final GroupCalls groups;
     private final PartitionLookup lookup;
-    private final LeaderOffsets offsets;
+    private final PartitionQueries offsets;
 
-    OffsetResets(GroupCalls groups, PartitionLookup lookup, LeaderOffsets offsets) {
+    OffsetResets(GroupCalls groups, PartitionLookup lookup, PartitionQueries offsets) {
         this.groups = groups;
         this.lookup = lookup;
         this.offsets = offsets;
@@ -57,7 +58,7 @@ final class OffsetResets {
                     if (group.getMembersCount() > 0 && !request.getDryRun()) {
                         throw ErrorReasons.toStatus(hasMembers(group));
                     }
-                    return offsets.find(queries(wanted), asker.deadline())
+                    return offsets.find(queries(wanted), asker.timeLeft())
                             .thenCompose(found -> finish(asker, request, group, results(wanted, group, found)));
                 });
     }
@@ -80,14 +81,12 @@ final class OffsetResets {
             if (reset.getPositionCase() == OffsetReset.PositionCase.POSITION_NOT_SET) {
                 throw refused(request.getGroup(), "topic " + reset.getTopic() + ": a reset without a position");
             }
-            PartitionLookup.Topic topic = lookup.topic(reset.getTopic());
-            if (topic == null) {
-                throw ErrorReasons.toStatus(lookup.whyNoTopic(reset.getTopic()));
-            }
+            TopicImage topic = lookup.topic(reset.getTopic());
+
             if (reset.hasPartition()) {
                 all.add(reset);
             } else {
-                for (int partition = 0; partition < topic.partitions(); partition++) {
+                for (int partition = 0; partition < topic.partitions().size(); partition++) {
                     all.add(reset.toBuilder().setPartition(partition).build());
                 }
             }

@@ -3,7 +3,7 @@ package io.varve.node.metrics;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
-import io.varve.node.data.DataTimes;
+import io.varve.broker.data.DataTimes;
 import io.varve.proto.v1.Latencies;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

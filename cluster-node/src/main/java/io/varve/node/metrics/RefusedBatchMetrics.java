@@ -3,10 +3,9 @@ package io.varve.node.metrics;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.varve.broker.security.Caller;
-import io.varve.grpc.call.CallContext;
-import io.varve.node.data.RefusedBatches;
-import io.varve.node.data.RefusedBatches.Sender;
+import io.varve.broker.data.RefusedBatches;
+import io.varve.broker.data.RefusedBatches.Sender;
+import io.varve.broker.security.ClientText;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -46,23 +45,17 @@ public final class RefusedBatchMetrics implements RefusedBatches {
     }
 
     @Override
-    public Sender caller(Path path) {
-        Caller call = CallContext.caller();
-        return new Sender(path, call.clientId(), call.origin().host());
-    }
-
-    @Override
     public void refused(Sender sender, String reason, String detail) {
         Tally tally = tally(sender.path(), reason);
         long unlogged = tally.add(clockNanos.getAsLong());
         if (unlogged > 0) {
             log.accept("refused a batch of client \"%s\" at %s (%s) with %s: %s%s"
                     .formatted(
-                            escaped(sender.clientId(), CLIENT_ID_CHARS_MAX),
+                            ClientText.escaped(sender.clientId(), CLIENT_ID_CHARS_MAX),
                             sender.host(),
                             label(sender.path()),
                             reason,
-                            escaped(detail, DETAIL_CHARS_MAX),
+                            ClientText.escaped(detail, DETAIL_CHARS_MAX),
                             unlogged == 1 ? "" : "; " + (unlogged - 1) + " more since the last such message"));
         }
     }
@@ -80,22 +73,6 @@ public final class RefusedBatchMetrics implements RefusedBatches {
 
     private static String label(Path path) {
         return path.name().toLowerCase(Locale.ROOT);
-    }
-
-    /** Keeps a client's text from ending its quotation, starting a line, or controlling a terminal. */
-    private static String escaped(String text, int charsMax) {
-        StringBuilder safe = new StringBuilder();
-        for (int i = 0; i < Math.min(text.length(), charsMax); i++) {
-            char c = text.charAt(i);
-            if (c == '"' || c == '\\') {
-                safe.append('\\').append(c);
-            } else if ((c >= ' ' && c <= '~') || Character.isLetterOrDigit(c)) {
-                safe.append(c);
-            } else {
-                safe.append("\\u%04x".formatted((int) c));
-            }
-        }
-        return text.length() > charsMax ? safe + "..." : safe.toString();
     }
 
     private static final class Tally {

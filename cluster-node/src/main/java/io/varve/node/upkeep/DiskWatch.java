@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.upkeep;
 
+import io.varve.broker.data.AppendGate;
 import io.varve.node.config.DiskConfig;
 import io.varve.node.http.NodeHealth;
 import io.varve.storage.StorageException;
@@ -19,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * <p>OK -> SOFT when free space falls below the soft watermark; any -> FULL when it falls below the hard one; FULL
  * ends when free space is an eighth above the hard one, so that it does not flutter. OFFLINE never ends.
  */
-public final class DiskWatch {
+public final class DiskWatch implements AppendGate {
 
     private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
     private static final String COMPONENT = "disk";
@@ -62,12 +63,14 @@ public final class DiskWatch {
     }
 
     /** Why appends must be refused with DISK_FULL; null when they are taken. */
+    @Override
     public @Nullable String refusal() {
         Look last = now;
         return last.state == State.FULL ? last.message : null;
     }
 
     /** How long a producer should wait before it sends more, in milliseconds; 0 above the soft watermark. */
+    @Override
     public int throttleMillis() {
         Look last = now;
         return switch (last.state) {

@@ -4,8 +4,8 @@ package io.varve.node.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.varve.node.data.RefusedBatches.Path;
-import io.varve.node.data.RefusedBatches.Sender;
+import io.varve.broker.data.RefusedBatches.Path;
+import io.varve.broker.data.RefusedBatches.Sender;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;

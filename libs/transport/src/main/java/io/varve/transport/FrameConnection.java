@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -9,6 +10,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -20,8 +23,10 @@ public final class FrameConnection {
 
     private final Channel channel;
     private final InetSocketAddress remote;
+    private final Runnable resume;
 
-    FrameConnection(Channel channel) {
+    FrameConnection(Channel channel, Runnable resume) {
+        this.resume = resume;
         this.channel = channel;
         this.remote = (InetSocketAddress) channel.remoteAddress();
     }
@@ -44,8 +49,13 @@ public final class FrameConnection {
     public void execute(Runnable event) {
         if (channel.eventLoop().inEventLoop()) {
             event.run();
-            return;
+        } else {
+            enqueue(event);
         }
+    }
+
+    /** Runs an event on the event loop, never within this call. */
+    public void enqueue(Runnable event) {
         try {
             channel.eventLoop().execute(event);
         } catch (RejectedExecutionException e) {
@@ -53,17 +63,30 @@ public final class FrameConnection {
         }
     }
 
-    public void schedule(Runnable event, long millis) {
+    /** The returned future cancels the timer. */
+    @CanIgnoreReturnValue
+    public Future<?> schedule(Runnable event, long millis) {
         try {
-            var unused = channel.eventLoop().schedule(event, millis, TimeUnit.MILLISECONDS);
+            return channel.eventLoop().schedule(event, millis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("a timer was set after the loops' end: {}", event);
+            return CompletableFuture.failedFuture(e);
         }
     }
 
     /** Takes over the buffer; it leaves with the next {@link #flush}. */
     public void write(ByteBuf bytes) {
         channel.write(bytes, channel.voidPromise());
+    }
+
+    /** The same, and runs {@code onTaken} on the event loop when the socket has taken the buffer or was closed. */
+    public void write(ByteBuf bytes, Runnable onTaken) {
+        var unused = channel.write(bytes).addListener(written -> {
+            onTaken.run();
+            if (!written.isSuccess()) {
+                close();
+            }
+        });
     }
 
     public void flush() {
@@ -75,11 +98,14 @@ public final class FrameConnection {
         return channel.isWritable();
     }
 
-    /** Whether more frames are wanted. What is on its way already still comes. */
-    public void read(boolean more) {
-        if (channel.config().isAutoRead() != more) {
-            channel.config().setAutoRead(more);
-        }
+    /** Asks the handler again about a frame that had to wait. Only on the event loop. */
+    public void resume() {
+        resume.run();
+    }
+
+    /** Whether the connection was not closed yet. */
+    public boolean isOpen() {
+        return channel.isOpen();
     }
 
     /** For a client that does what it must not: one line says what. */

@@ -7,7 +7,7 @@ import java.time.Duration;
  * What strangers can make a {@link FrameServer} hold. *Immutable.*
  *
  * @param frameBytesMax the longest frame; a longer one closes its connection before anything is kept of it
- * @param partialBytesMax of all frames together of which a part is missing
+ * @param partialBytesMax of all connections together: incomplete frames, and what was received behind a frame that waits
  * @param frameTimeout within which a frame that has begun must be complete
  */
 public record FrameLimits(int frameBytesMax, long partialBytesMax, Duration frameTimeout) {

@@ -5,18 +5,22 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.CompositeByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.varve.transport.FrameHandler.Admission;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts what a connection brings into frames, without copying: a frame is made of the buffers that it came in. Small pieces are
- * copied together, or each would keep a whole buffer.
+ * Cuts the bytes of a connection into frames without copying: a frame consists of the buffers that it arrived in. Small pieces are copied
+ * together, because each would pin a whole buffer.
  *
- * <p>*Confined to the connection's event loop.*
+ * <p><i>Confined to the connection's event loop.</i>
  */
 final class FrameReader extends ChannelInboundHandlerAdapter {
     private static final int LENGTH_BYTES = 4;
@@ -26,15 +30,20 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
     private final FrameLimits limits;
     private final AtomicLong partialBytes; // of all connections
     private final Function<FrameConnection, FrameHandler> handlers;
-    private final List<ByteBuf> pieces = new ArrayList<>();
+    private final Deque<ByteBuf> input = new ArrayDeque<>(2); // received, and not yet part of a frame
+    private final List<ByteBuf> pieces = new ArrayList<>(); // of the current frame
     private @Nullable FrameConnection connection;
     private @Nullable FrameHandler handler;
-    private int lengthBytes; // that have arrived of the next frame's length
+    private Admission admission = Admission.WAIT; // of the current frame
+    private int lengthBytes; // that have arrived of the current frame's length
     private int length;
-    private int held; // bytes in `pieces`
+    private int piecesBytes;
+    private long countedBytes; // this connection's part of partialBytes
     private long frames;
-    private boolean timing;
-    private boolean refused;
+    private boolean isPaused;
+    private boolean isDraining;
+    private boolean isTimed;
+    private boolean isRefused;
 
     FrameReader(FrameLimits limits, AtomicLong partialBytes, Function<FrameConnection, FrameHandler> handlers) {
         this.limits = limits;
@@ -44,31 +53,83 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        FrameConnection opened = new FrameConnection(ctx.channel());
-        connection = opened;
-        handler = handlers.apply(opened);
+        connection = new FrameConnection(ctx.channel(), () -> {
+            if (isPaused) {
+                drain(ctx);
+            }
+        });
+        handler = handlers.apply(connection);
     }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-        ByteBuf bytes = (ByteBuf) message;
+        input.add((ByteBuf) message);
+        drain(ctx);
+    }
+
+    private void drain(ChannelHandlerContext ctx) {
+        if (isDraining) {
+            return; // The handler resumed from within a frame, and the loop below asks it again.
+        }
+        isDraining = true;
+        isPaused = false;
         try {
-            while (bytes.isReadable() && !refused) {
-                if (lengthBytes < LENGTH_BYTES) {
-                    readLength(bytes);
-                } else {
-                    readPiece(ctx, bytes);
+            while (!input.isEmpty() && !isRefused && step(ctx, Objects.requireNonNull(handler))) {
+                if (!input.isEmpty() && !input.element().isReadable()) {
+                    input.remove().release();
                 }
             }
         } finally {
-            bytes.release();
+            isDraining = false;
         }
-        if (lengthBytes > 0 && !refused) {
+        count();
+        if (isRefused) {
+            discard();
+        } else if (ctx.channel().config().isAutoRead() == isPaused) {
+            ctx.channel().config().setAutoRead(!isPaused);
+        }
+        if (lengthBytes > 0 && !isPaused && !isRefused) {
             watch(ctx);
         }
     }
 
-    private void readLength(ByteBuf bytes) {
+    /** Returns false if more input or an admission is needed. */
+    private boolean step(ChannelHandlerContext ctx, FrameHandler to) {
+        ByteBuf bytes = input.element();
+        if (!bytes.isReadable()) {
+            return true;
+        }
+        if (lengthBytes < LENGTH_BYTES) {
+            readLength(bytes, to);
+        } else if (admission != Admission.WAIT) {
+            readPiece(ctx, bytes, to);
+        } else {
+            int head = length < Short.BYTES ? -1 : peekShort();
+            if (length >= Short.BYTES && head < 0) {
+                return false;
+            }
+            admission = to.admit(length, head);
+            isPaused = admission == Admission.WAIT;
+        }
+        return !isPaused;
+    }
+
+    /** Returns -1 if fewer than two bytes have arrived. */
+    private int peekShort() {
+        int value = 0;
+        int found = 0;
+        for (ByteBuf bytes : input) {
+            for (int at = bytes.readerIndex(); at < bytes.writerIndex(); at++) {
+                value = value << Byte.SIZE | bytes.getUnsignedByte(at);
+                if (++found == Short.BYTES) {
+                    return value;
+                }
+            }
+        }
+        return -1;
+    }
+
+    private void readLength(ByteBuf bytes, FrameHandler to) {
         if (frames == 0 && lengthBytes == 0 && bytes.getUnsignedByte(bytes.readerIndex()) == TLS_HANDSHAKE) {
             refuse("it began with TLS, and this listener is plaintext");
             return;
@@ -80,8 +141,8 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
         if (lengthBytes == LENGTH_BYTES && (length < 1 || length > limits.frameBytesMax())) {
             refuse("a frame of " + length + " bytes, the limit is " + limits.frameBytesMax()
                     + (frames == 0 ? ": perhaps it speaks another protocol" + asText(length) : ""));
-        } else if (lengthBytes == LENGTH_BYTES && handler != null) {
-            String why = handler.refusal(length);
+        } else if (lengthBytes == LENGTH_BYTES) {
+            String why = to.refusal(length);
             if (!why.isEmpty()) {
                 refuse(why);
             }
@@ -101,28 +162,21 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
         return ", it began with \"" + text + "\"";
     }
 
-    private void readPiece(ChannelHandlerContext ctx, ByteBuf bytes) {
-        int wanted = length - held;
-        if (bytes.readableBytes() >= wanted) {
+    private void readPiece(ChannelHandlerContext ctx, ByteBuf bytes, FrameHandler to) {
+        int wanted = length - piecesBytes;
+        int size = bytes.readableBytes();
+        if (size >= wanted) {
             ByteBuf last = bytes.readRetainedSlice(wanted);
             ByteBuf frame = pieces.isEmpty() ? last : join(ctx, last);
             lengthBytes = 0;
             length = 0;
+            piecesBytes = 0;
+            admission = Admission.WAIT;
             frames++;
-            if (handler == null) {
-                frame.release();
-            } else {
-                handler.onFrame(frame);
-            }
+            to.onFrame(frame);
             return;
         }
-        int size = bytes.readableBytes();
-        if (partialBytes.addAndGet(size) > limits.partialBytesMax()) {
-            partialBytes.addAndGet(-size);
-            refuse("half-received frames take " + partialBytes + " bytes, the limit is " + limits.partialBytesMax());
-            return;
-        }
-        held += size;
+        piecesBytes += size;
         ByteBuf tail = pieces.isEmpty() ? null : pieces.get(pieces.size() - 1);
         if (size >= SMALL_PIECE) {
             pieces.add(bytes.readRetainedSlice(size));
@@ -137,42 +191,59 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
     private ByteBuf join(ChannelHandlerContext ctx, ByteBuf last) {
         CompositeByteBuf whole = ctx.alloc().compositeDirectBuffer(pieces.size() + 1);
         pieces.forEach(piece -> whole.addComponent(true, piece));
-        whole.addComponent(true, last);
         pieces.clear();
-        forget();
-        return whole;
+        return whole.addComponent(true, last);
     }
 
-    private void forget() {
-        partialBytes.addAndGet(-held);
-        held = 0;
-    }
-
-    /** Closes who begins a frame and does not end it. */
-    private void watch(ChannelHandlerContext ctx) {
-        if (!timing) {
-            timing = true;
-            long begun = frames;
-            var unused = ctx.executor()
-                    .schedule(
-                            () -> {
-                                timing = false;
-                                if (lengthBytes > 0 && !refused && ctx.channel().isActive()) {
-                                    if (frames == begun) {
-                                        refuse("a frame was not complete after "
-                                                + limits.frameTimeout().toSeconds() + " s");
-                                    } else {
-                                        watch(ctx);
-                                    }
-                                }
-                            },
-                            limits.frameTimeout().toNanos(),
-                            TimeUnit.NANOSECONDS);
+    /** Updates this connection's part of the bytes that wait, and refuses it if it grew past the limit of all connections. */
+    private void count() {
+        long held = admission == Admission.READ_CHARGED ? 0 : piecesBytes;
+        for (ByteBuf bytes : input) {
+            held += bytes.capacity();
+        }
+        if (held != countedBytes) {
+            long total = partialBytes.addAndGet(held - countedBytes);
+            boolean hasGrown = held > countedBytes;
+            countedBytes = held;
+            if (hasGrown && total > limits.partialBytesMax()) {
+                refuse("half-received frames take " + total + " bytes, the limit is " + limits.partialBytesMax());
+            }
         }
     }
 
+    private void discard() {
+        input.forEach(ByteBuf::release);
+        input.clear();
+        pieces.forEach(ByteBuf::release);
+        pieces.clear();
+        piecesBytes = 0;
+        count();
+    }
+
+    /** Closes a connection that begins a frame and does not finish it. A check that finds it paused leaves it alone. */
+    private void watch(ChannelHandlerContext ctx) {
+        if (isTimed) {
+            return;
+        }
+        isTimed = true;
+        long begun = frames;
+        Admission before = admission;
+        Runnable check = () -> {
+            isTimed = false;
+            if (lengthBytes == 0 || isPaused || isRefused) {
+                return;
+            }
+            if (frames == begun && admission == before) {
+                refuse("a frame was not complete after " + limits.frameTimeout().toSeconds() + " s");
+            } else {
+                watch(ctx);
+            }
+        };
+        var unused = ctx.executor().schedule(check, limits.frameTimeout().toNanos(), TimeUnit.NANOSECONDS);
+    }
+
     private void refuse(String why) {
-        refused = true;
+        isRefused = true;
         if (connection != null) {
             connection.refuse(why);
         }
@@ -187,10 +258,8 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        refused = true;
-        pieces.forEach(ByteBuf::release);
-        pieces.clear();
-        forget();
+        isRefused = true;
+        discard();
         if (handler != null) {
             handler.onClosed();
         }

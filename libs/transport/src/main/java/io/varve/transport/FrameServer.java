@@ -21,8 +21,8 @@ import java.util.function.Function;
  * *Thread-safe.*
  */
 public final class FrameServer implements AutoCloseable {
-    /** Written and not yet taken by the client. */
-    private static final WriteBufferWaterMark WATER_MARK = new WriteBufferWaterMark(1 << 20, 4 << 20);
+    /** Low, because every connection can hold this much in responses besides the one that crosses the mark. */
+    private static final WriteBufferWaterMark WATER_MARK = new WriteBufferWaterMark(16 << 10, 32 << 10);
 
     private static final int BACKLOG = 1024;
 

@@ -32,6 +32,7 @@ public final class ServerFactory {
     private final EventLoops loops;
     private final ServerSettings settings;
     private final Executor executor;
+    private final GrpcConnections connections = new GrpcConnections();
 
     /** @param executor for the methods that may block; it is not shut down here */
     public ServerFactory(EventLoops loops, ServerSettings settings, Executor executor) {
@@ -51,10 +52,11 @@ public final class ServerFactory {
         ServerCertificate certificate = socket.certificate();
         NettyServerBuilder builder = builder(socket.address())
                 .addStreamTracerFactory(new StrangersCalls())
-                .channelFactory(loops.serverSockets(
-                        socket.limit(),
-                        accepted -> accepted.pipeline()
-                                .addLast(certificate == null ? new PrefaceGuard() : new TlsGuard())));
+                .addTransportFilter(connections)
+                .channelFactory(loops.serverSockets(socket.limit(), accepted -> {
+                    connections.watch(accepted);
+                    accepted.pipeline().addLast(certificate == null ? new PrefaceGuard() : new TlsGuard());
+                }));
         if (certificate != null) {
             builder.sslContext(certificate.forGrpc());
         }

@@ -18,10 +18,10 @@ import io.varve.kafka.groups.Members;
 import io.varve.kafka.groups.Positions;
 import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.records.DescribeProducers;
-import io.varve.kafka.records.EpochEnds;
 import io.varve.kafka.records.Fetch;
+import io.varve.kafka.records.InitProducerId;
 import io.varve.kafka.records.ListOffsets;
-import io.varve.kafka.records.NewProducer;
+import io.varve.kafka.records.OffsetForLeaderEpoch;
 import io.varve.kafka.records.Produce;
 import io.varve.kafka.security.Acls;
 import io.varve.kafka.security.ClientQuotas;
@@ -48,7 +48,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 public final class KafkaListener implements ClientListener {
     private static final int FRAME_BYTES_MIN = 16 << 20;
     private static final int BATCHES_PER_REQUEST = 4;
-    private static final long PARTIAL_BYTES_MAX = 64 << 20;
+    private static final long PARTIAL_BYTES_MAX = 32 << 20;
     private static final Duration FRAME_TIMEOUT = Duration.ofSeconds(60);
 
     private final FrameServer server;
@@ -77,9 +77,9 @@ public final class KafkaListener implements ClientListener {
         return new KafkaListener(FrameServer.start(
                 loops,
                 socket,
-                new FrameLimits(frameBytesMax, PARTIAL_BYTES_MAX, FRAME_TIMEOUT),
+                new FrameLimits(frameBytesMax, Math.max(PARTIAL_BYTES_MAX, frameBytesMax), FRAME_TIMEOUT),
                 connection ->
-                        new KafkaConnection(connection, apis, policy, node.authentication(), node.records(), traffic)));
+                        new KafkaConnection(connection, apis, policy, node.authentication(), node.data(), traffic)));
     }
 
     /** Every key that works in all of its versions; `docs/kafka.md` tells people. */
@@ -93,12 +93,24 @@ public final class KafkaListener implements ClientListener {
         return apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis))
                 .serve(ApiKeys.METADATA, 0, 13, new Metadata(node, listener, creator))
                 // Older versions are told, and refused: one client sends everything uncompressed otherwise.
-                .serve(ApiKeys.PRODUCE, 0, 13, new Produce(node, listener))
-                .serve(ApiKeys.FETCH, 4, 17, new Fetch(node, listener))
-                .serve(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsets(node))
-                .serve(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, new EpochEnds(node))
-                .serve(ApiKeys.DESCRIBE_PRODUCERS, 0, 0, new DescribeProducers(node))
-                .serve(ApiKeys.INIT_PRODUCER_ID, 0, 5, new NewProducer(node))
+                .serve(ApiKeys.PRODUCE, 0, 13, new Produce(node.data().producerIds(), node.image(), listener))
+                .serve(ApiKeys.FETCH, 4, 17, new Fetch(node.image(), listener))
+                .serve(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsets(node.data().queries()))
+                .serve(
+                        ApiKeys.OFFSET_FOR_LEADER_EPOCH,
+                        2,
+                        4,
+                        new OffsetForLeaderEpoch(node.data().queries()))
+                .serve(
+                        ApiKeys.DESCRIBE_PRODUCERS,
+                        0,
+                        0,
+                        new DescribeProducers(node.data().queries()))
+                .serve(
+                        ApiKeys.INIT_PRODUCER_ID,
+                        0,
+                        5,
+                        new InitProducerId(node.data().producerIds()))
                 .serve(ApiKeys.FIND_COORDINATOR, 0, 6, new FindCoordinator(node, listener));
     }
 

@@ -22,7 +22,7 @@ public final class KafkaConfigs {
 
     private static final String FLUSH_MESSAGES = "flush.messages";
     private static final String FLUSH_MS = "flush.ms";
-    private static final String NO_RECOMPRESSION = "batches stay as the producer compressed them";
+    private static final String FIXED_LEVEL = "the leader recompresses at the codec's default level";
     private static final String NO_TIERS = "there is no tiered storage";
     private static final String OWN_THROTTLE = "reassignments are throttled by varve reassign apply --throttle";
     private static final SortedMap<String, ConfigKey> KEYS = keys();
@@ -34,9 +34,9 @@ public final class KafkaConfigs {
         Stream.of(
                         flush(FLUSH_MESSAGES, 1, "records"),
                         flush(FLUSH_MS, 0, "milliseconds"),
-                        number("compression.gzip.level", -1, 9, -1, NO_RECOMPRESSION),
-                        number("compression.lz4.level", 1, 17, 9, NO_RECOMPRESSION),
-                        number("compression.zstd.level", -131_072, 22, 3, NO_RECOMPRESSION),
+                        number("compression.gzip.level", -1, 9, -1, FIXED_LEVEL),
+                        number("compression.lz4.level", 1, 17, 9, FIXED_LEVEL),
+                        number("compression.zstd.level", -131_072, 22, 3, FIXED_LEVEL),
                         number(
                                 "file.delete.delay.ms",
                                 0,

@@ -58,7 +58,10 @@ public final class TopicConfigs {
         var keys = new TreeMap<String, ConfigKey>();
         compactionKeys().forEach(key -> keys.put(key.name(), key));
         for (var key : List.of(
-                words(COMPRESSION_TYPE, List.of("producer"), "Batches are stored as the producer compressed them."),
+                words(
+                        COMPRESSION_TYPE,
+                        List.of("producer"),
+                        "The codec in which batches are stored. The leader recompresses a batch that has another one; producer keeps each as it arrives."),
                 durability(),
                 number(INDEX_INTERVAL_BYTES, 64, 1 << 30, 4096, "Bytes of log between two entries of its index."),
                 number(
@@ -113,8 +116,12 @@ public final class TopicConfigs {
         var keys = new TreeMap<>(KEYS);
         keys.putAll(KafkaConfigs.all());
         Map.of(
-                        CLEANUP_POLICY, new WordList(List.of("compact", "delete")),
-                        INDEX_INTERVAL_BYTES, new WholeNumber(0, 1 << 30))
+                        CLEANUP_POLICY,
+                        new WordList(List.of("compact", "delete")),
+                        COMPRESSION_TYPE,
+                        new OneOf(List.of("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd")),
+                        INDEX_INTERVAL_BYTES,
+                        new WholeNumber(0, 1 << 30))
                 .forEach((name, kind) -> keys.computeIfPresent(
                         name, (same, key) -> new ConfigKey(name, kind, key.defaultValue(), false, key.meaning())));
         return Collections.unmodifiableSortedMap(keys);
@@ -257,7 +264,8 @@ public final class TopicConfigs {
         return switch (name) {
             case DURABILITY -> "never: it is chosen when a topic is created";
             case INDEX_INTERVAL_BYTES -> "in segments that begin from then on";
-            case MAX_MESSAGE_BYTES,
+            case COMPRESSION_TYPE,
+                    MAX_MESSAGE_BYTES,
                     MESSAGE_TIMESTAMP_AFTER_MAX_MS,
                     MESSAGE_TIMESTAMP_BEFORE_MAX_MS,
                     MESSAGE_TIMESTAMP_TYPE,

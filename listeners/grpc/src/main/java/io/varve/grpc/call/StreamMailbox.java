@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.grpc.call;
 
-import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.EventExecutorGroup;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jctools.queues.MpscUnboundedArrayQueue;
@@ -18,15 +19,15 @@ import org.jspecify.annotations.Nullable;
 public final class StreamMailbox<T> {
     private static final int QUEUE_CHUNK = 64;
 
-    private final EventExecutor loop;
+    private final ScheduledExecutorService loop;
     private final Queue<T> items = new MpscUnboundedArrayQueue<>(QUEUE_CHUNK);
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final Runnable handler;
 
     /** To be called on the thread of the new call: its event loop is the stream's, if it is one. */
-    public StreamMailbox(EventLoopGroup workers, Runnable handler) {
+    public StreamMailbox(ScheduledExecutorService fallback, Runnable handler) {
         EventExecutor current = ThreadExecutorMap.currentExecutor();
-        this.loop = current != null ? current : workers.next();
+        this.loop = current != null ? current : fallback instanceof EventExecutorGroup group ? group.next() : fallback;
         this.handler = handler;
     }
 

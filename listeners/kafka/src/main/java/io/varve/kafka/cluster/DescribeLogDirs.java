@@ -7,7 +7,6 @@ import io.varve.kafka.wire.Handler;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.NodeDisk;
 import io.varve.proto.v1.NodeDiskStatus;
-import io.varve.replication.Partition;
 import io.varve.replication.PartitionStatus;
 import java.util.Comparator;
 import java.util.List;
@@ -65,14 +64,15 @@ public final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData
     }
 
     private Stream<DescribeLogDirsPartition> describe(TopicImage topic, int number) {
-        Partition partition = node.records().find(topic.id(), number);
-        if (partition == null) {
-            return Stream.empty();
-        }
-        PartitionStatus.Positions positions = partition.status().positions();
-        return Stream.of(new DescribeLogDirsPartition()
-                .setPartitionIndex(number)
-                .setPartitionSize(positions.sizeBytes())
-                .setOffsetLag(Math.max(0, positions.highWatermark() - positions.logEndOffset())));
+        return node
+                .data()
+                .queries()
+                .status(topic.id(), number)
+                .map(PartitionStatus::positions)
+                .map(positions -> new DescribeLogDirsPartition()
+                        .setPartitionIndex(number)
+                        .setPartitionSize(positions.sizeBytes())
+                        .setOffsetLag(Math.max(0, positions.highWatermark() - positions.logEndOffset())))
+                .stream();
     }
 }

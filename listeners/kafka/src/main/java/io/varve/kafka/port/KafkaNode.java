@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.port;
 
+import io.varve.broker.data.DataPlane;
 import io.varve.broker.security.Authentication;
 import io.varve.group.GroupCoordinator;
 import io.varve.kafka.wire.Ids;
@@ -21,7 +22,7 @@ public record KafkaNode(
         int id,
         UUID clusterId,
         Supplier<MetadataImage> image,
-        Records records,
+        DataPlane data,
         Administration administration,
         GroupCoordinator groups,
         Supplier<CompletableFuture<Void>> groupsReady,

@@ -1,25 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.records;
 
-import io.varve.kafka.port.KafkaNode;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
+import io.varve.metadata.image.MetadataImage;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.FetchRequestData;
 
-/** Reads for consumers: what they are at is kept with their connection. */
+/** Serves consumers. Their readers are kept with their connection. */
 public final class Fetch implements Handler<FetchRequestData> {
-    private final Topics topics;
     private final LeaderHints hints;
 
-    public Fetch(KafkaNode node, String listener) {
-        this.hints = new LeaderHints(node.image(), listener);
-        this.topics = new Topics(node);
+    public Fetch(Supplier<MetadataImage> image, String listener) {
+        this.hints = new LeaderHints(image, listener);
     }
 
     @Override
     public void handle(Call call, FetchRequestData request) {
         call.connection()
-                .state(() -> new FetchSession(call.connection(), topics, hints))
+                .state(() -> new FetchSession(call.connection(), hints))
                 .fetch(call, request);
     }
 }

@@ -2,178 +2,128 @@
 package io.varve.kafka.records;
 
 import io.netty.buffer.ByteBuf;
-import io.varve.kafka.wire.Codes;
+import io.varve.broker.data.ReadHandle;
+import io.varve.broker.data.TopicAccess;
 import io.varve.kafka.wire.KafkaConnection;
 import io.varve.kafka.wire.StoredRecords;
-import io.varve.replication.Append;
+import io.varve.proto.v1.Error;
 import io.varve.replication.Delivery;
-import io.varve.replication.Partition;
-import io.varve.replication.PartitionReader;
-import io.varve.replication.ReadListener;
 import io.varve.replication.ReadRequest;
-import io.varve.replication.RejectReason;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
-import java.util.function.IntConsumer;
-import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where one consumer is in one partition: a reader goes on from there, so that the next records may be here before they are asked for. *Confined to the
- * connection's event loop*, but for what it hears as a listener.
+ * One consumer's place in one partition. Its reader continues from there, so that the next records can be ready before they are requested.
+ * <i>Confined to the connection's event loop</i>, except for the methods of the listener.
  */
-final class FetchPosition implements ReadListener {
-    /** First what has not been asked for longest; of one request, what it names last. */
-    static final Comparator<FetchPosition> LEAST_WANTED =
-            Comparator.comparingLong(FetchPosition::askedNanos).thenComparingInt(position -> -position.placeInRequest);
-
-    private static final int DELIVERIES_MAX = 256; // parts of one answer
+final class FetchPosition implements ReadHandle.Listener {
+    private static final int DELIVERIES_MAX = 256; // in one response
 
     private final KafkaConnection connection;
     private final Runnable onNews;
-    private final IntConsumer onReadyBytes;
-    private final Partition partition;
-    private final int believedEpoch;
-    private final Queue<Delivery> ready = new ArrayDeque<>();
-    private @Nullable PartitionReader reader;
+    private final int leaderEpoch;
+    private final Queue<Delivery> ready = new ArrayDeque<>(2);
+    private final ReadHandle handle;
     private long nextOffset; // of what is sent next
     private int readyBytes;
-    private boolean heard; // the reader always says something at once
-    private boolean closed;
-    private Errors error = Errors.NONE;
-    private long truncatedTo = -1;
+    private boolean hasAnswered; // A reader always delivers something promptly.
+    private boolean isClosed;
+    private @Nullable Error error;
     private long highWatermark = -1;
     private long logStartOffset = -1;
-    private long askedNanos;
-    private int placeInRequest;
+    private long requestedNanos;
 
     /**
      * @param onNews runs on the event loop when there is more to send, or an error
-     * @param onReadyBytes hears by how much {@link #readyBytes} changes
+     * @throws BrokerException if the partition cannot be read here
      */
     FetchPosition(
             KafkaConnection connection,
-            Partition partition,
-            long offset,
-            int believedEpoch,
-            Runnable onNews,
-            IntConsumer onReadyBytes) {
+            TopicAccess topic,
+            FetchPartition wanted,
+            int creditBytes,
+            int windowBytes,
+            Runnable onNews) {
         this.connection = connection;
-        this.partition = partition;
-        this.nextOffset = offset;
-        this.believedEpoch = believedEpoch;
         this.onNews = onNews;
-        this.onReadyBytes = onReadyBytes;
+        this.leaderEpoch = wanted.currentLeaderEpoch();
+        this.nextOffset = wanted.fetchOffset();
+        ReadRequest request = new ReadRequest(
+                nextOffset, Math.max(0, wanted.lastFetchedEpoch()), Math.max(0, leaderEpoch), creditBytes, windowBytes);
+        this.handle = connection.reads().open(topic, wanted.partition(), request, this);
     }
 
-    void start(int lastReadEpoch, int creditBytes, int windowBytes) {
-        reader = partition.read(
-                new ReadRequest(
-                        nextOffset,
-                        Math.max(0, lastReadEpoch),
-                        believedEpoch < 0 ? Append.ANY_EPOCH : believedEpoch,
-                        creditBytes,
-                        windowBytes),
-                this);
+    /** Whether a request for this offset can be served from here. */
+    boolean isAt(FetchPartition wanted) {
+        return wanted.fetchOffset() == nextOffset && wanted.currentLeaderEpoch() == leaderEpoch && error == null;
     }
-
-    /** Whether a request that asks for this can be served from here. */
-    boolean isAt(long offset, int epoch, Partition of) {
-        return !closed && offset == nextOffset && epoch == believedEpoch && of == partition && error == Errors.NONE;
-    }
-
-    // ---- from the partition's loop
 
     @Override
     public void onDelivery(Delivery delivery) {
-        connection.execute(() -> take(delivery));
+        connection.network().enqueue(() -> {
+            hasAnswered = true;
+            highWatermark = delivery.highWatermark();
+            logStartOffset = delivery.logStartOffset();
+            if (isClosed || delivery.sizeBytes() == 0) {
+                delivery.batches().release();
+            } else {
+                ready.add(delivery);
+                readyBytes += delivery.sizeBytes();
+            }
+            onNews.run();
+        });
     }
 
     @Override
-    public void onEnd(RejectReason reason, String message) {
-        connection.execute(() -> end(Codes.read(reason), -1));
-    }
-
-    @Override
-    public void onTruncated(long endOffset, String message) {
-        connection.execute(() -> end(Errors.OFFSET_OUT_OF_RANGE, endOffset));
-    }
-
-    // ---- on the event loop
-
-    private void take(Delivery delivery) {
-        heard = true;
-        highWatermark = delivery.highWatermark();
-        logStartOffset = delivery.logStartOffset();
-        if (closed || delivery.sizeBytes() == 0) {
-            delivery.batches().release();
-        } else {
-            ready.add(delivery);
-            addReadyBytes(delivery.sizeBytes());
-        }
-        if (!closed) {
+    public void onEnd(Error why) {
+        connection.network().enqueue(() -> {
+            hasAnswered = true;
+            error = why;
             onNews.run();
-        }
+        });
     }
 
-    private void end(Errors why, long endOffset) {
-        heard = true;
-        error = why;
-        truncatedTo = endOffset;
-        if (!closed) {
-            onNews.run();
-        }
-    }
-
-    private void addReadyBytes(int bytes) {
-        readyBytes += bytes;
-        onReadyBytes.accept(bytes);
-    }
-
-    boolean isHeard() {
-        return heard || closed;
+    boolean hasAnswered() {
+        return hasAnswered || isClosed;
     }
 
     int readyBytes() {
         return readyBytes;
     }
 
-    /** What is there already is sent before it; what was dropped is read again. */
-    Errors error() {
-        return ready.isEmpty() && !closed ? error : Errors.NONE;
-    }
-
-    /** Up to where the log may agree with what was read, or -1. */
-    long truncatedTo() {
-        return truncatedTo;
+    /** The error is reported only after the batches that were read before it. */
+    @Nullable
+    Error error() {
+        return ready.isEmpty() ? error : null;
     }
 
     long highWatermark() {
-        return Math.max(highWatermark, partition.highWatermark());
+        return Math.max(highWatermark, handle.highWatermark());
     }
 
     long logStartOffset() {
-        return logStartOffset < 0 ? partition.status().positions().logStartOffset() : logStartOffset;
+        return logStartOffset < 0 ? handle.logStartOffset() : logStartOffset;
     }
 
     /**
-     * Takes what fits, and lets the reader go on.
+     * Takes the batches that fit, and lets the reader continue.
      *
-     * @param evenOne whether the first batches are wanted whatever their size
+     * @param atLeastOne whether the first delivery is taken whatever its size
      */
     @Nullable
-    StoredRecords take(int maxBytes, boolean evenOne) {
+    StoredRecords take(int maxBytes, boolean atLeastOne) {
         List<ByteBuf> batches = new ArrayList<>();
         int bytes = 0;
         for (Delivery next = ready.peek();
                 next != null
                         && batches.size() < DELIVERIES_MAX
-                        && (bytes + next.sizeBytes() <= maxBytes || (evenOne && batches.isEmpty()));
+                        && (bytes + next.sizeBytes() <= maxBytes || (atLeastOne && batches.isEmpty()));
                 next = ready.peek()) {
-            ready.remove();
+            handle.sent(ready.remove());
             batches.add(next.batches());
             bytes += next.sizeBytes();
             nextOffset = next.nextOffset();
@@ -181,33 +131,26 @@ final class FetchPosition implements ReadListener {
         if (batches.isEmpty()) {
             return null;
         }
-        addReadyBytes(-bytes);
-        if (reader != null) {
-            reader.consumed(bytes);
-            reader.addCredit(bytes);
-        }
-        return new StoredRecords(batches, bytes);
+        readyBytes -= bytes;
+        handle.addCredit(bytes);
+        return new StoredRecords(batches, bytes, connection.reads()::flushed);
     }
 
-    void asked(long nowNanos, int place) {
-        placeInRequest = place;
-        askedNanos = nowNanos;
+    /** A request names this partition, or has been answered. */
+    void demand(boolean isWaiting, long nowNanos) {
+        requestedNanos = nowNanos;
+        handle.demand(isWaiting);
     }
 
-    long askedNanos() {
-        return askedNanos;
+    long requestedNanos() {
+        return requestedNanos;
     }
 
-    /** It has no records from now on. Idempotent. */
+    /** Drops what was read ahead. Idempotent. */
     void close() {
-        if (closed) {
-            return;
-        }
-        closed = true;
-        addReadyBytes(-readyBytes);
-        if (reader != null) {
-            reader.close();
-        }
+        isClosed = true;
+        readyBytes = 0;
+        handle.close();
         ready.forEach(delivery -> delivery.batches().release());
         ready.clear();
     }

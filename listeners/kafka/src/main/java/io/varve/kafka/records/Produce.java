@@ -6,38 +6,40 @@ import static org.apache.kafka.common.record.internal.Records.MAGIC_OFFSET;
 import static org.apache.kafka.common.record.internal.Records.SIZE_OFFSET;
 
 import io.netty.buffer.ByteBuf;
-import io.varve.kafka.port.AppendOptions;
-import io.varve.kafka.port.KafkaNode;
-import io.varve.kafka.port.Records;
-import io.varve.kafka.records.Topics.Named;
+import io.varve.broker.data.AppendOptions;
+import io.varve.broker.data.Appender;
+import io.varve.broker.data.PendingAppend;
+import io.varve.broker.data.ProducerIds;
+import io.varve.broker.data.TopicAccess;
 import io.varve.kafka.records.UnacknowledgedBatches.Order;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
+import io.varve.kafka.wire.Ids;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Acks;
-import io.varve.proto.v1.Operation;
-import io.varve.replication.Append;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
 import io.varve.replication.AppendResult;
-import io.varve.replication.Partition;
-import io.varve.replication.RejectReason;
 import io.varve.transport.ProduceBatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
-import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponseCollection;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.LegacyRecord;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
 
-/** Takes batches to their partitions, and answers when all of a request have their result. *Thread-safe.* */
+/** Hands the batches of a request to the connection's {@link Appender}, and responds when all have their result. <i>Thread-safe.</i> */
 public final class Produce implements Handler<ProduceRequestData> {
     /**
      * The last version of KafkaJS and of kafka-go's {@code Conn}, which need two allowances. Their max timestamp can be plausible and still too low:
@@ -45,6 +47,8 @@ public final class Produce implements Handler<ProduceRequestData> {
      * when it retries a request, so it must not be asked to retry.
      */
     private static final short LAST_LEGACY_VERSION = 7;
+
+    private static final short FIRST_VERSION_WITH_MESSAGES = 8;
 
     // Positions in a batch's header.
     private static final int PRODUCER_ID_AT = 43;
@@ -54,32 +58,30 @@ public final class Produce implements Handler<ProduceRequestData> {
     /** Stands for the node's default timeout. */
     private static final int DEFAULT_TIMEOUT = 0;
 
-    private final Records records;
-    private final Topics topics;
+    private final ProducerIds producerIds;
     private final LeaderHints hints;
     private final UnacknowledgedBatches unacknowledged = new UnacknowledgedBatches();
 
-    public Produce(KafkaNode node, String listener) {
-        this.records = node.records();
-        this.topics = new Topics(node);
-        this.hints = new LeaderHints(node.image(), listener);
+    public Produce(ProducerIds producerIds, Supplier<MetadataImage> image, String listener) {
+        this.producerIds = producerIds;
+        this.hints = new LeaderHints(image, listener);
     }
 
     @Override
     public void handle(Call call, ProduceRequestData request) {
-        Acks acks = switch (request.acks()) {
-            case 0 -> Acks.ACKS_NONE;
-            case 1 -> Acks.ACKS_LEADER;
-            case -1 -> Acks.ACKS_ALL;
-            default -> Acks.ACKS_UNSPECIFIED;
-        };
-        // In Kafka the timeout limits only the wait for other replicas.
-        int timeoutMs = acks == Acks.ACKS_ALL && request.timeoutMs() > 0 ? request.timeoutMs() : DEFAULT_TIMEOUT;
-        Answer answer = new Answer(call, acks, timeoutMs);
-        for (TopicProduceData topic : request.topicData()) {
-            answer.take(topic);
+        Response response = new Response(call, request);
+        for (TopicProduceData named : request.topicData()) {
+            TopicAccess topic = response.appender.topic(named.name(), Ids.ours(named.topicId()));
+            TopicProduceResponse results =
+                    new TopicProduceResponse().setName(named.name()).setTopicId(named.topicId());
+            response.message.responses().add(results);
+            for (PartitionProduceData partition : named.partitionData()) {
+                PendingBatch pending = new PendingBatch(response, topic, partition.index());
+                results.partitionResponses().add(pending.result);
+                pending.append(partition.records() == null ? null : call.nextBatch());
+            }
         }
-        answer.oneDone();
+        response.partDone();
     }
 
     /**
@@ -97,9 +99,6 @@ public final class Produce implements Handler<ProduceRequestData> {
                         && bytes.getByte(bytes.readerIndex() + MAGIC_OFFSET) == RecordBatch.MAGIC_VALUE_V2);
     }
 
-    /** One partition of a request, with its part of the response. */
-    private record Target(Named topic, String name, PartitionProduceResponse result) {}
-
     /**
      * What is known of an idempotent producer's batch in case the partition does not know the producer (P40).
      *
@@ -116,206 +115,172 @@ public final class Produce implements Handler<ProduceRequestData> {
         }
     }
 
-    /** What becomes of one request. Each partition's part is written by the thread that completes it, before it counts as done. */
-    private final class Answer {
+    /** The response to one request. The thread that completes a batch writes its part, and then counts it as done. */
+    private static final class Response {
         private final Call call;
+        private final Appender appender;
         private final Acks acks;
         private final int timeoutMs;
         private final ProduceResponseData message = new ProduceResponseData();
-        private final AtomicInteger missing = new AtomicInteger(1); // one for whoever still hands out batches
-        private int quotaMillis; // written by whoever hands out batches, before it counts as done
-        private volatile boolean failed; // volatile: set by any thread that completes a batch, read by the last one
+        private final AtomicInteger missing = new AtomicInteger(1); // The handler counts as one until it returns.
+        private volatile boolean hasFailed; // volatile: set by any thread that completes a batch, read by the last one
 
-        Answer(Call call, Acks acks, int timeoutMs) {
+        Response(Call call, ProduceRequestData request) {
             this.call = call;
-            this.acks = acks;
-            this.timeoutMs = timeoutMs;
-            message.setResponses(new TopicProduceResponseCollection());
+            this.appender = call.connection().appender();
+            this.acks = switch (request.acks()) {
+                case 0 -> Acks.ACKS_NONE;
+                case 1 -> Acks.ACKS_LEADER;
+                case -1 -> Acks.ACKS_ALL;
+                default -> Acks.ACKS_UNSPECIFIED;
+            };
+            // In Kafka the timeout limits only the wait for other replicas.
+            this.timeoutMs = acks == Acks.ACKS_ALL && request.timeoutMs() > 0 ? request.timeoutMs() : DEFAULT_TIMEOUT;
+            appender.identify(call.caller());
         }
 
-        void take(TopicProduceData topic) {
-            Named named = topics.find(call.caller(), Operation.OPERATION_WRITE, topic.name(), topic.topicId());
-            TopicProduceResponse results =
-                    new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
-            message.responses().add(results);
-            String name = named.image() == null ? topic.name() : named.image().name();
-            for (PartitionProduceData partition : topic.partitionData()) {
-                PartitionProduceResponse result = new PartitionProduceResponse()
-                        .setIndex(partition.index())
-                        .setBaseOffset(-1);
-                results.partitionResponses().add(result);
-                take(new Target(named, name, result), partition.records() == null ? null : call.nextBatch());
+        void partDone() {
+            if (missing.decrementAndGet() > 0) {
+                return;
+            }
+            if (acks != Acks.ACKS_NONE) {
+                call.answer(message.setThrottleTimeMs(appender.throttleMillis()));
+                return;
+            }
+            call.finishSilently();
+            if (hasFailed) { // Closing is the only way to make such a client refresh its metadata.
+                call.connection().network().close();
             }
         }
+    }
 
-        private void take(Target target, @Nullable ByteBuf batch) {
-            Named named = target.topic();
-            int partition = target.result().index();
-            if (acks == Acks.ACKS_UNSPECIFIED) {
-                refuse(target, Errors.INVALID_REQUIRED_ACKS, "acks must be 0, 1, or -1 for all");
+    /** One partition of a request, with its part of the response. */
+    private final class PendingBatch extends PendingAppend {
+        private final Response response;
+        private final TopicAccess topic;
+        private final PartitionProduceResponse result;
+        private @Nullable Sequenced sequenced;
+
+        PendingBatch(Response response, TopicAccess topic, int partition) {
+            this.response = response;
+            this.topic = topic;
+            this.result = new PartitionProduceResponse().setIndex(partition).setBaseOffset(-1);
+            response.missing.incrementAndGet();
+        }
+
+        /** Borrows the batch. */
+        void append(@Nullable ByteBuf batch) {
+            if (response.acks == Acks.ACKS_UNSPECIFIED) {
+                refuse(ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS, "acks must be 0, 1, or -1 for all");
             } else if (batch == null) {
-                refuse(target, Errors.INVALID_RECORD, "no records");
+                refuse(ErrorReason.ERROR_REASON_INVALID_RECORD, "no records");
             } else if (!isOneBatch(batch)) {
-                refuse(target, Errors.INVALID_RECORD, batch.readableBytes() + " bytes are not one batch of format 2");
-            } else if (named.image() != null && named.image().internal()) { // also on a follower
                 refuse(
-                        target,
-                        Errors.INVALID_TOPIC_EXCEPTION,
-                        "topic " + target.name() + " belongs to the cluster itself, which alone writes to it");
+                        ErrorReason.ERROR_REASON_INVALID_RECORD,
+                        batch.readableBytes() + " bytes are not one batch of format 2");
             } else {
-                Sequenced sequenced = sequenced(target, batch); // also if it is refused now: the client will retry it
-                if (topics.here(named, partition) == null) {
-                    willBeRetried(sequenced);
-                    refuse(target, named.whyMissing(partition), "");
-                } else {
-                    append(target, batch, sequenced);
-                }
+                sequenced = sequenced(batch);
+                short version = response.call.version();
+                int size = batch.readableBytes();
+                ByteBuf copy = response.call
+                        .connection()
+                        .network()
+                        .allocator()
+                        .directBuffer(size, size)
+                        .writeBytes(batch);
+                // P39: duplicates are recognized only among committed batches, so an idempotent batch waits for the
+                // ISR.
+                Acks acks = sequenced == null ? response.acks : Acks.ACKS_ALL;
+                response.appender.append(
+                        topic,
+                        new ProduceBatch(0, topic.id(), result.index(), 0, acks, response.timeoutMs, copy),
+                        new AppendOptions(
+                                version <= LAST_LEGACY_VERSION, sequenced != null && sequenced.resumes(version)),
+                        this);
             }
         }
 
         /** Null for a batch without a producer id, and for one that no retry can get appended. */
-        private @Nullable Sequenced sequenced(Target target, ByteBuf batch) {
+        private @Nullable Sequenced sequenced(ByteBuf batch) {
             int at = batch.readerIndex();
-            if (batch.readableBytes() < DefaultRecordBatch.RECORD_BATCH_OVERHEAD
-                    || target.topic().isRefused()) {
+            if (batch.readableBytes() < DefaultRecordBatch.RECORD_BATCH_OVERHEAD || topic.denial() != null) {
                 return null;
             }
             long producerId = batch.getLong(at + PRODUCER_ID_AT);
-            if (producerId < 0 || target.name().length() > TopicNames.MAX_LENGTH) {
+            if (producerId < 0 || topic.name().length() > TopicNames.MAX_LENGTH) {
                 return null;
             }
-            boolean mayResume = records.wasDeletedAfter(target.name(), producerId);
+            boolean mayResume = producerIds.wasDeletedAfter(topic.name(), producerId);
             var sent = new UnacknowledgedBatches.Batch(
-                    new UnacknowledgedBatches.Key(target.name(), target.result().index(), producerId),
-                    System.identityHashCode(call.connection()),
+                    new UnacknowledgedBatches.Key(topic.name(), result.index(), producerId),
+                    System.identityHashCode(response.call.connection()),
                     batch.getShort(at + PRODUCER_EPOCH_AT),
                     batch.getInt(at + BASE_SEQUENCE_AT));
             return new Sequenced(sent, unacknowledged.arrived(sent, mayResume), mayResume);
         }
 
-        private void append(Target target, ByteBuf batch, @Nullable Sequenced sequenced) {
-            missing.incrementAndGet();
-            int size = batch.readableBytes();
-            ByteBuf copy = call.connection().network().allocator().directBuffer(size, size);
-            copy.writeBytes(batch);
-            quotaMillis = call.caller().produced(size);
-            // P39: duplicates are recognized only among committed batches, so an idempotent batch waits for the ISR.
-            Acks needed = sequenced == null ? acks : Acks.ACKS_ALL;
-            records.append(
-                    new ProduceBatch(
-                            0, target.topic().id(), target.result().index(), Append.ANY_EPOCH, needed, timeoutMs, copy),
-                    new AppendOptions(
-                            call.version() <= LAST_LEGACY_VERSION,
-                            sequenced != null && sequenced.resumes(call.version())),
-                    done -> {
-                        complete(target, sequenced, done);
-                        oneDone();
-                    },
-                    refused -> {
-                        willBeRetried(sequenced);
-                        report(ErrorReasons.name(refused.getReason()), refused.getMessage());
-                        fail(target, Codes.notStored(refused.getReason()), refused.getMessage());
-                        oneDone();
-                    });
-        }
-
-        private void complete(Target target, @Nullable Sequenced sequenced, AppendResult done) {
-            if (done instanceof AppendResult.Appended appended) {
-                target.result()
-                        .setBaseOffset(appended.baseOffset())
-                        .setLogAppendTimeMs(appended.logAppendTimeMillis())
-                        .setLogStartOffset(appended.logStartOffset());
-                if (sequenced != null) {
-                    unacknowledged.acknowledged(sequenced.batch());
-                }
-            } else if (done instanceof AppendResult.Rejected rejected) {
-                if (rejected.reason() != RejectReason.UNKNOWN_PRODUCER_ID) {
-                    willBeRetried(sequenced);
-                }
-                report(rejected.reason().name(), rejected.message());
-                if (rejected.reason() == RejectReason.UNKNOWN_PRODUCER_ID
-                        && sequenced != null
-                        && sequenced.isWorthRetrying()) {
-                    // Every client retries this code in order, and knows from it that nothing was stored.
-                    fail(
-                            target,
-                            Errors.NOT_ENOUGH_REPLICAS,
-                            rejected.message() + "; retry from the oldest unacknowledged batch");
-                } else {
-                    fail(target, Codes.notStored(rejected.reason()), rejected.message());
-                }
-            } else if (done instanceof AppendResult.Indeterminate unknown) {
-                willBeRetried(sequenced);
-                // P40: a batch before the point of resumption was never stored, and clients take a duplicate for
-                // success.
-                boolean mayBeMissing = unknown.reason() == RejectReason.DUPLICATE_SEQUENCE_NUMBER
-                        && sequenced != null
-                        && sequenced.mayResume();
-                if (mayBeMissing) {
-                    fail(
-                            target,
-                            Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
-                            "the batch is older than those that the recreated topic " + target.name()
-                                    + " remembers of its producer");
-                } else {
-                    fail(target, Codes.perhapsStored(unknown.reason()), unknown.message());
-                }
-            }
-        }
-
-        private void willBeRetried(@Nullable Sequenced sequenced) {
+        @Override
+        protected void onAppended(AppendResult.Appended appended) {
+            result.setBaseOffset(appended.baseOffset())
+                    .setLogAppendTimeMs(appended.logAppendTimeMillis())
+                    .setLogStartOffset(appended.logStartOffset());
             if (sequenced != null) {
+                unacknowledged.acknowledged(sequenced.batch());
+            }
+            response.partDone();
+        }
+
+        @Override
+        protected void onFailed(Error error) {
+            ErrorReason reason = error.getReason();
+            boolean isUnknownProducer = reason == ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER_ID;
+            if (sequenced != null && !isUnknownProducer) {
                 unacknowledged.failed(sequenced.batch());
             }
+            if (reason == ErrorReason.ERROR_REASON_DUPLICATE_SEQUENCE_NUMBER
+                    && sequenced != null
+                    && sequenced.mayResume()) {
+                // P40: a batch before the point of resumption was never stored, and clients take a duplicate for
+                // success.
+                fail(
+                        Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
+                        "the batch is older than those that the recreated topic " + topic.name()
+                                + " remembers of its producer");
+            } else if (error.getOutcome() == Outcome.OUTCOME_INDETERMINATE) {
+                fail(Codes.perhapsStored(reason), error.getMessage());
+            } else if (isUnknownProducer && sequenced != null && sequenced.isWorthRetrying()) {
+                // Every client retries this code in order, and knows from it that nothing was stored.
+                fail(Errors.NOT_ENOUGH_REPLICAS, error.getMessage() + "; retry from the oldest unacknowledged batch");
+            } else if (reason == ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION && !topic.exists()) {
+                fail(Errors.UNKNOWN_TOPIC_OR_PARTITION, error.getMessage()); // Kafka does not validate the name here.
+            } else {
+                fail(Codes.notStored(reason), error.getMessage());
+            }
         }
 
-        /** Refuses a batch that was not handed to the node. */
-        private void refuse(Target target, Errors error, String why) {
-            String topic = target.name().isEmpty() ? "(by id)" : target.name();
-            report(
-                    error.name(),
-                    "partition " + topic + "-" + target.result().index() + ": "
-                            + (why.isEmpty() ? error.message() : why));
-            fail(target, error, why);
+        /** Refuses a batch that cannot be handed to the broker. */
+        private void refuse(ErrorReason reason, String why) {
+            String name = topic.name().isEmpty() ? "(by id)" : topic.name();
+            response.appender.countRefusal(
+                    ErrorReasons.error(reason, "partition " + name + "-" + result.index() + ": " + why));
+            fail(Codes.of(reason), why);
         }
 
-        private void report(String reason, String detail) {
-            records.refused(call.clientId(), call.host(), reason, detail);
-        }
-
-        private void fail(Target target, Errors error, String why) {
-            PartitionProduceResponse result = target.result();
-            failed = true;
+        private void fail(Errors error, String why) {
+            response.hasFailed = true;
             result.setErrorCode(error.code());
-            if (call.version() >= 8 && !why.isEmpty()) {
+            if (response.call.version() >= FIRST_VERSION_WITH_MESSAGES) {
                 result.setErrorMessage(why);
             }
-            Partition here = records.find(target.topic().id(), result.index());
-            if (error == Errors.UNKNOWN_PRODUCER_ID && here != null) {
-                // Java's producer resets its sequences only if it is told the log start offset.
-                result.setLogStartOffset(here.status().positions().logStartOffset());
+            if (error == Errors.UNKNOWN_PRODUCER_ID) {
+                result.setLogStartOffset(logStartOffset()); // Java's producer needs it to reset its sequences.
             }
             if (error == Errors.NOT_LEADER_OR_FOLLOWER) {
-                synchronized (message) { // Partitions on different loops share the response's endpoints.
-                    hints.add(message, result, target.topic().id(), call.version());
+                synchronized (response.message) { // Partitions on different loops share the response's endpoints.
+                    hints.add(response.message, result, topic.id(), response.call.version());
                 }
             }
-        }
-
-        void oneDone() {
-            if (missing.decrementAndGet() > 0) {
-                return;
-            }
-            if (acks != Acks.ACKS_NONE) {
-                int throttle = records.throttleMillis();
-                call.answer(message.setThrottleTimeMs(Math.max(throttle, quotaMillis)));
-                call.connection().execute(() -> call.connection().hold(throttle));
-            } else {
-                call.finishSilently();
-                if (failed) { // the only way to tell: the client asks for the leaders anew
-                    call.connection().network().close();
-                }
-            }
+            response.partDone();
         }
     }
 }

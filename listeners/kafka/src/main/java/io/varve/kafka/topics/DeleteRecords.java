@@ -11,7 +11,7 @@ import io.varve.metadata.topic.TopicConfigs;
 import io.varve.proto.v1.DeleteRecordsRequest;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.RecordsToDelete;
-import io.varve.replication.Partition;
+import io.varve.replication.PartitionStatus;
 import io.varve.replication.Role;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
@@ -78,11 +78,14 @@ public final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
         if (!TopicConfigs.isDeleted(topic)) {
             return Errors.POLICY_VIOLATION;
         }
-        Partition partition = node.records().find(topic.id(), wanted.partitionIndex());
-        if (partition == null || partition.status().state() != Role.LEADING) {
+        PartitionStatus partition = node.data()
+                .queries()
+                .status(topic.id(), wanted.partitionIndex())
+                .orElse(null);
+        if (partition == null || partition.state() != Role.LEADING) {
             return Errors.NOT_LEADER_OR_FOLLOWER;
         }
-        return wanted.offset() < Partition.HIGH_WATERMARK || wanted.offset() > partition.highWatermark()
+        return wanted.offset() < -1 || wanted.offset() > partition.positions().highWatermark()
                 ? Errors.OFFSET_OUT_OF_RANGE
                 : Errors.NONE;
     }

@@ -25,32 +25,23 @@ public final class Call {
     private final FrameReadable frame;
     private final int correlationId;
     private final String clientId;
-    private final int sizeBytes;
     private final Caller permissions;
     private boolean isRawToken;
     private boolean done; // confined to the event loop, as all below
     private @Nullable ApiMessage answer;
 
-    Call(
-            KafkaConnection connection,
-            AbstractRequest request,
-            FrameReadable frame,
-            int correlationId,
-            String clientId,
-            int sizeBytes) {
+    Call(KafkaConnection connection, AbstractRequest request, FrameReadable frame, int correlationId, String clientId) {
         this.connection = connection;
         this.request = request;
         this.frame = frame;
         this.correlationId = correlationId;
         this.clientId = clientId;
-        this.sizeBytes = sizeBytes;
         this.permissions = connection.login().permissions().during(request.apiKey().name, clientId, TIMEOUT);
     }
 
     /** A SASL token that came without a request header, and is answered without a response header. */
-    static Call ofRawToken(
-            KafkaConnection connection, SaslAuthenticateRequest request, FrameReadable frame, int sizeBytes) {
-        Call call = new Call(connection, request, frame, 0, "", sizeBytes);
+    static Call ofRawToken(KafkaConnection connection, SaslAuthenticateRequest request, FrameReadable frame) {
+        Call call = new Call(connection, request, frame, 0, "");
         call.isRawToken = true;
         return call;
     }
@@ -120,10 +111,6 @@ public final class Call {
 
     boolean isDone() {
         return done;
-    }
-
-    int sizeBytes() {
-        return sizeBytes;
     }
 
     /** Returns the bytes of record batches in it. */

@@ -6,14 +6,12 @@ import io.varve.coordinator.core.CoordinatorException;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.replication.RejectReason;
 import java.util.concurrent.CompletionException;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /** Why something failed, as Kafka's clients know it. */
 public final class Codes {
-    private static final String PREFIX = "ERROR_REASON_";
 
     private Codes() {}
 
@@ -26,10 +24,6 @@ public final class Codes {
 
     public static Errors of(Error error) {
         return of(error.getReason());
-    }
-
-    public static Errors of(RejectReason reason) {
-        return of(ErrorReason.valueOf(PREFIX + reason.name()));
     }
 
     /** What a handler's future failed with, as an exception that has a code. */
@@ -57,12 +51,20 @@ public final class Codes {
         return Errors.forException(known(failure));
     }
 
-    /** Of a read: consumers know few errors, and what passes by itself sends them to the metadata. */
-    public static Errors read(RejectReason reason) {
-        return switch (reason) {
-            case LEADER_NOT_AVAILABLE, NETWORK_EXCEPTION, THROTTLING_QUOTA_EXCEEDED -> Errors.NOT_LEADER_OR_FOLLOWER;
-            default -> of(reason);
+    /** For reads and offset queries. Consumers know few errors, so a transient one sends them to the metadata. */
+    public static Errors read(Error error) {
+        return switch (error.getReason()) {
+            case ERROR_REASON_LEADER_NOT_AVAILABLE,
+                    ERROR_REASON_NETWORK_EXCEPTION,
+                    ERROR_REASON_THROTTLING_QUOTA_EXCEEDED -> Errors.NOT_LEADER_OR_FOLLOWER;
+            case ERROR_REASON_INVALID_TOPIC_EXCEPTION -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            case ERROR_REASON_LOG_TRUNCATED -> Errors.OFFSET_OUT_OF_RANGE;
+            default -> of(error);
         };
+    }
+
+    public static short readCode(Throwable failure) {
+        return read(BrokerException.errorOf(failure)).code();
     }
 
     /**
@@ -73,18 +75,16 @@ public final class Codes {
         return switch (reason) {
             case ERROR_REASON_DISK_FULL -> Errors.KAFKA_STORAGE_ERROR;
             case ERROR_REASON_THROTTLING_QUOTA_EXCEEDED -> Errors.REQUEST_TIMED_OUT;
-            case ERROR_REASON_NETWORK_EXCEPTION, ERROR_REASON_FENCED_LEADER_EPOCH, ERROR_REASON_UNKNOWN_LEADER_EPOCH ->
-                Errors.NOT_LEADER_OR_FOLLOWER;
+            case ERROR_REASON_LEADER_NOT_AVAILABLE,
+                    ERROR_REASON_NETWORK_EXCEPTION,
+                    ERROR_REASON_FENCED_LEADER_EPOCH,
+                    ERROR_REASON_UNKNOWN_LEADER_EPOCH -> Errors.NOT_LEADER_OR_FOLLOWER;
             default -> of(reason);
         };
     }
 
-    public static Errors notStored(RejectReason reason) {
-        return notStored(ErrorReason.valueOf(PREFIX + reason.name()));
-    }
-
     /** Of a batch that may be in the log: no code that says it is not. */
-    public static Errors perhapsStored(RejectReason reason) {
+    public static Errors perhapsStored(ErrorReason reason) {
         Errors error = of(reason);
         return error == Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND || error == Errors.DUPLICATE_SEQUENCE_NUMBER
                 ? error

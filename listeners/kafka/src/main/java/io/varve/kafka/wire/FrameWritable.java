@@ -7,7 +7,10 @@ import io.netty.buffer.Unpooled;
 import io.varve.transport.FrameConnection;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageSizeAccumulator;
@@ -21,6 +24,7 @@ final class FrameWritable implements Writable {
 
     private final ByteBuf bytes;
     private final List<ByteBuf> parts = new ArrayList<>(1);
+    private final Map<ByteBuf, LongConsumer> flushListeners = new IdentityHashMap<>(0);
     private int cut; // up to where `bytes` is in `parts`
 
     private FrameWritable(ByteBufAllocator allocator, int size) {
@@ -46,8 +50,18 @@ final class FrameWritable implements Writable {
         } finally {
             out.bytes.release();
         }
-        out.parts.forEach(to::write);
+        out.parts.forEach(part -> out.send(to, part));
         return size.totalSize() - size.sizeExcludingZeroCopy();
+    }
+
+    private void send(FrameConnection to, ByteBuf part) {
+        LongConsumer onFlushed = flushListeners.get(part);
+        if (onFlushed == null) {
+            to.write(part);
+        } else {
+            int memoryBytes = part.capacity();
+            to.write(part, () -> onFlushed.accept(memoryBytes));
+        }
     }
 
     private void cut() {
@@ -62,6 +76,7 @@ final class FrameWritable implements Writable {
         if (records instanceof StoredRecords stored) {
             cut();
             parts.addAll(stored.batches());
+            stored.batches().forEach(batch -> flushListeners.put(batch, stored.onFlushed()));
         } else {
             Writable.super.writeRecords(records);
         }

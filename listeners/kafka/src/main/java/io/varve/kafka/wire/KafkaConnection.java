@@ -2,17 +2,22 @@
 package io.varve.kafka.wire;
 
 import io.netty.buffer.ByteBuf;
+import io.varve.broker.data.Appender;
+import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.ReadSession;
+import io.varve.broker.data.RefusedBatches;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.security.Authentication;
 import io.varve.transport.FrameConnection;
 import io.varve.transport.FrameHandler;
+import io.varve.transport.FrameHandler.Admission;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -28,60 +33,53 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client's connection. Requests are answered in their order, and begun one after the other, as Kafka does; only what is produced does not wait for
- * what was produced before it. *Confined to its event loop*, but for what says otherwise.
+ * One client's connection. As in Kafka, requests begin one after the other and are answered in their order; only a Produce does not wait
+ * for an earlier Produce. A frame is read only when its request can begin, so the connection queues no requests.
+ *
+ * <p><i>Confined to its event loop</i>, except where a method says otherwise.
  */
 public final class KafkaConnection implements FrameHandler {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
 
-    /** Requests without an answer; then nothing more is read. */
-    private static final int WAITING_MAX = 64;
-
-    private static final long WAITING_BYTES_MAX = 16 << 20;
     private static final String[] METHODS =
             Arrays.stream(ApiKeys.values()).map(key -> "kafka/" + key.name).toArray(String[]::new);
-    private static final int STRANGERS_BYTES_MAX = 16 << 10;
+    private static final int IN_FLIGHT_MAX = 64;
+    private static final int UNAUTHENTICATED_BYTES_MAX = 16 << 10;
     private static final long IDLE_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
-    /** Room for what is produced, shared by all clients of the node. */
-    public interface Room {
-        boolean isThere();
-
-        /** Runs something once, soon after there is room. */
-        void whenThere(Runnable event);
-    }
-
-    /** What a kind of request keeps from one to the next. */
+    /** What one kind of request keeps between its requests. */
     public interface State {
-        /** The connection is gone. */
+        /** Called on the event loop when the connection has been closed. */
         void close();
     }
 
     private final FrameConnection connection;
     private final Apis apis;
-    private final Room room;
+    private final DataPlane data;
     private final CallObserver traffic;
     private final Login login;
-    private final Queue<ByteBuf> frames = new ArrayDeque<>(); // not begun
-    private final Deque<Call> calls = new ArrayDeque<>(); // begun
+    private final Deque<Call> calls = new ArrayDeque<>(); // in flight
+    private @Nullable Appender appender;
+    private @Nullable ReadSession reads;
     private @Nullable State state;
-    private long waitingBytes;
     private long lastNanos = System.nanoTime();
-    private boolean waitsForRoom;
-    private int holds; // times that it was asked to wait, and that are not over: it is not read meanwhile
-    private boolean beginning; // a request is being begun: its answer may come at once
-    private boolean closed;
+    private boolean isReserved; // The frame that is being read is charged to the produce budget.
+    private long reservedNanos;
+    private boolean isReservationCheckSet;
+    private boolean isThrottled;
+    private boolean isBeginning; // A response may arrive while its request is still being dispatched.
+    private boolean isClosed;
 
     public KafkaConnection(
             FrameConnection connection,
             Apis apis,
             ListenerPolicy policy,
             Authentication authentication,
-            Room room,
+            DataPlane data,
             CallObserver traffic) {
         this.connection = connection;
         this.apis = apis;
-        this.room = room;
+        this.data = data;
         this.traffic = traffic;
         this.login = new Login(policy, authentication, connection);
         connection.schedule(this::closeIfIdle, IDLE_MILLIS);
@@ -103,7 +101,7 @@ public final class KafkaConnection implements FrameHandler {
 
     // ---- for handlers
 
-    /** Runs on the event loop. Any thread. */
+    /** Runs an event on the event loop. Any thread. */
     public void execute(Runnable event) {
         connection.execute(event);
     }
@@ -124,7 +122,22 @@ public final class KafkaConnection implements FrameHandler {
         return connection.remoteAddress();
     }
 
-    /** The same from its first use on; only one kind of request keeps anything. */
+    public Appender appender() {
+        if (appender == null) {
+            appender = data.appender(
+                    login.permissions(), RefusedBatches.Path.KAFKA, () -> connection.enqueue(connection::resume));
+        }
+        return appender;
+    }
+
+    public ReadSession reads() {
+        if (reads == null) {
+            reads = data.reads(login.permissions(), (why, othersWait) -> connection.refuse(why.getMessage()));
+        }
+        return reads;
+    }
+
+    /** Returns the same object from its first use on. Only one kind of request may use it. */
     @SuppressWarnings("unchecked")
     public <S extends State> S state(Supplier<S> first) {
         if (state == null) {
@@ -133,100 +146,111 @@ public final class KafkaConnection implements FrameHandler {
         return (S) state;
     }
 
-    public boolean isClosed() {
-        return closed;
-    }
-
-    /** Reads nothing more for so long: the node cannot keep up, or the client is past its quota. */
-    public void hold(int millis) {
-        if (millis > 0) {
-            holds++;
-            connection.schedule(
-                    () -> {
-                        holds--;
-                        beginNext();
-                        readMore();
-                    },
-                    millis);
-        }
-    }
-
     // ---- requests
 
-    /** Parsed, a frame is many times its size. */
+    /** A parsed request takes many times the size of its frame. */
     @Override
     public String refusal(int length) {
-        String missing = length > STRANGERS_BYTES_MAX ? login.refusal(ApiKeys.PRODUCE) : "";
+        String missing = length > UNAUTHENTICATED_BYTES_MAX && calls.isEmpty() ? login.refusal(ApiKeys.PRODUCE) : "";
         return missing.isEmpty()
                 ? ""
-                : "a frame of " + length + " bytes, the limit is " + STRANGERS_BYTES_MAX + " while " + missing;
+                : "a frame of " + length + " bytes, the limit is " + UNAUTHENTICATED_BYTES_MAX + " while " + missing;
+    }
+
+    @Override
+    public Admission admit(int length, int apiKey) {
+        Call last = calls.peekLast();
+        boolean isPipelined = last != null
+                && last.key() == ApiKeys.PRODUCE
+                && apiKey == ApiKeys.PRODUCE.id
+                && calls.size() < IN_FLIGHT_MAX;
+        if ((last != null && !isPipelined) || isThrottled || !connection.isWritable() || !connection.isOpen()) {
+            return Admission.WAIT;
+        }
+        String refusal = refusal(length); // A login may have been in flight when the length arrived.
+        if (!refusal.isEmpty()) {
+            connection.refuse(refusal);
+            return Admission.WAIT;
+        }
+        boolean isData = apiKey == ApiKeys.PRODUCE.id || apiKey == ApiKeys.FETCH.id;
+        if (!isData
+                || login.expectsRawToken()
+                || !login.refusal(ApiKeys.PRODUCE).isEmpty()) {
+            return Admission.READ;
+        }
+        return apiKey == ApiKeys.PRODUCE.id ? admitProduce(length) : admitFetch();
+    }
+
+    private Admission admitProduce(int length) {
+        if (!appender().reserve(length)) {
+            return Admission.WAIT;
+        }
+        isReserved = true;
+        reservedNanos = System.nanoTime();
+        watchReservation();
+        return Admission.READ_CHARGED;
+    }
+
+    /** Closes the connection if it announces a request, does not send it, and so keeps other producers waiting. */
+    private void watchReservation() {
+        if (isReservationCheckSet || !isReserved || isClosed) {
+            return;
+        }
+        isReservationCheckSet = true;
+        Duration timeout = data.limits().contendedStallTimeout();
+        Runnable check = () -> {
+            isReservationCheckSet = false;
+            if (isReserved
+                    && System.nanoTime() - reservedNanos >= timeout.toNanos()
+                    && appender().isContended()) {
+                connection.refuse("a Produce request was not complete after " + timeout.toSeconds()
+                        + " s, and other producers wait for its memory");
+            }
+            watchReservation();
+        };
+        connection.schedule(check, timeout.toMillis() / 2);
+    }
+
+    /** The quota belongs to the principal, so another connection may have used it up. */
+    private Admission admitFetch() {
+        int throttleMillis = reads().throttleMillis();
+        if (throttleMillis == 0) {
+            return Admission.READ;
+        }
+        isThrottled = true;
+        Runnable resume = () -> {
+            isThrottled = false;
+            connection.resume();
+        };
+        connection.schedule(resume, throttleMillis);
+        return Admission.WAIT;
     }
 
     @Override
     public void onFrame(ByteBuf frame) {
-        if (closed) {
-            frame.release();
-            return;
-        }
         lastNanos = System.nanoTime();
-        waitingBytes += frame.readableBytes();
-        frames.add(frame);
-        beginNext();
-        readMore();
-    }
-
-    private void beginNext() {
-        while (!closed
-                && !beginning
-                && holds == 0
-                && connection.isWritable()
-                && !frames.isEmpty()
-                && mayBegin(frames.element())) {
-            hold(owedMillis(frames.element()));
-            if (holds > 0) {
-                return;
+        isBeginning = true;
+        try {
+            if (login.expectsRawToken()) {
+                beginRawToken(frame);
+            } else {
+                begin(frame);
             }
-            ByteBuf frame = frames.remove();
-            beginning = true;
-            try {
-                if (login.expectsRawToken()) {
-                    beginRawToken(frame);
-                } else {
-                    begin(frame);
-                }
-            } catch (RuntimeException e) { // of a request that is none
-                LOG.debug("a request of {} cannot be read", connection, e);
-                connection.refuse("a request that cannot be read: " + e.getMessage());
-            } finally {
-                beginning = false;
-                frame.release();
+        } catch (RuntimeException e) {
+            LOG.debug("a request of {} cannot be read", connection, e);
+            connection.refuse("a request that cannot be read: " + e.getMessage());
+        } finally {
+            isBeginning = false;
+            frame.release();
+            if (isReserved) {
+                isReserved = false;
+                appender().releaseReserved();
             }
-            writeAnswers();
         }
-    }
-
-    /** A quota is owed by the user, whichever connection has used it up. */
-    private int owedMillis(ByteBuf next) {
-        int key = next.readableBytes() < Short.BYTES ? -1 : next.getShort(next.readerIndex());
-        if (key != ApiKeys.PRODUCE.id && key != ApiKeys.FETCH.id) {
-            return 0;
-        }
-        login.lookAtCertificate();
-        return key == ApiKeys.PRODUCE.id
-                ? login.permissions().produced(0)
-                : login.permissions().consumed(0);
-    }
-
-    private boolean mayBegin(ByteBuf next) {
-        Call last = calls.peekLast();
-        return last == null
-                || (last.key() == ApiKeys.PRODUCE
-                        && next.readableBytes() >= Short.BYTES
-                        && next.getShort(next.readerIndex()) == ApiKeys.PRODUCE.id);
+        writeAnswers();
     }
 
     private void begin(ByteBuf frame) {
-        int size = frame.readableBytes();
         short id = frame.getShort(frame.readerIndex());
         short version = frame.getShort(frame.readerIndex() + Short.BYTES);
         Apis.Api api = apis.find(id);
@@ -241,7 +265,6 @@ public final class KafkaConnection implements FrameHandler {
         }
         RequestHeaderData header = new RequestHeaderData(in, api.key().requestHeaderVersion(version));
         if (!api.serves(version)) {
-            waitingBytes -= size;
             refuseVersion(header.correlationId());
             return;
         }
@@ -252,7 +275,7 @@ public final class KafkaConnection implements FrameHandler {
             connection.refuse("it asks for " + api.key() + ", but " + missing);
             return;
         }
-        dispatch(api, new Call(this, request, in, header.correlationId(), clientId, size), request, in.batchBytes());
+        dispatch(api, new Call(this, request, in, header.correlationId(), clientId), request, in.batchBytes());
     }
 
     /** A raw token takes the path of a SaslAuthenticate request, so both have the same order, throttle and audit. */
@@ -262,7 +285,7 @@ public final class KafkaConnection implements FrameHandler {
         SaslAuthenticateRequest request = new SaslAuthenticateRequest(
                 new SaslAuthenticateRequestData().setAuthBytes(in.readArray(size)), (short) 0);
         Apis.Api api = Objects.requireNonNull(apis.find(ApiKeys.SASL_AUTHENTICATE.id));
-        dispatch(api, Call.ofRawToken(this, request, in, size), request, 0);
+        dispatch(api, Call.ofRawToken(this, request, in), request, 0);
     }
 
     private void dispatch(Apis.Api api, Call call, AbstractRequest request, int batchBytes) {
@@ -291,14 +314,13 @@ public final class KafkaConnection implements FrameHandler {
         connection.flush();
     }
 
-    // ---- answers
+    // ---- responses
 
-    /** A call has its answer. */
+    /** A call has its response. */
     void answered() {
-        if (!beginning) {
+        if (!isBeginning && !isClosed) {
             writeAnswers();
-            beginNext();
-            readMore();
+            connection.resume();
         }
     }
 
@@ -306,7 +328,6 @@ public final class KafkaConnection implements FrameHandler {
         boolean written = false;
         for (Call first = calls.peek(); first != null && first.isDone(); first = calls.peek()) {
             calls.remove();
-            waitingBytes -= first.sizeBytes();
             lastNanos = System.nanoTime();
             traffic.sent(method(first.key()), write(first));
             traffic.ended(method(first.key()), "OK");
@@ -331,37 +352,13 @@ public final class KafkaConnection implements FrameHandler {
         }
     }
 
-    // ---- what is read
-
-    private void readMore() {
-        if (closed) {
-            return;
-        }
-        boolean fits = calls.size() + frames.size() < WAITING_MAX
-                && waitingBytes < WAITING_BYTES_MAX
-                && connection.isWritable()
-                && holds == 0;
-        if (fits && !room.isThere()) {
-            fits = false;
-            if (!waitsForRoom) {
-                waitsForRoom = true;
-                room.whenThere(() -> connection.execute(() -> {
-                    waitsForRoom = false;
-                    readMore();
-                }));
-            }
-        }
-        connection.read(fits);
-    }
-
     @Override
     public void onWritable() {
-        beginNext();
-        readMore();
+        connection.enqueue(connection::resume); // This is called from within a flush.
     }
 
     private void closeIfIdle() {
-        if (closed) {
+        if (isClosed) {
             return;
         }
         long idleMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastNanos);
@@ -374,14 +371,18 @@ public final class KafkaConnection implements FrameHandler {
 
     @Override
     public void onClosed() {
-        closed = true;
+        isClosed = true;
         login.close();
-        frames.forEach(ByteBuf::release);
-        frames.clear();
         calls.forEach(call -> traffic.ended(method(call.key()), "CANCELLED"));
-        calls.clear(); // their answers have nowhere to go
+        calls.clear();
         if (state != null) {
             state.close();
+        }
+        if (reads != null) {
+            reads.close();
+        }
+        if (appender != null) {
+            appender.close();
         }
     }
 }

@@ -4,11 +4,9 @@ package io.varve.kafka.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.varve.broker.fixture.TestImage;
-import io.varve.broker.fixture.TestSecurity;
+import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ListenerPolicy;
-import io.varve.transport.EventLoops;
 import io.varve.transport.FrameLimits;
 import io.varve.transport.FrameServer;
 import io.varve.transport.ListenerSocket;
@@ -18,6 +16,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -39,39 +38,34 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** One client's connection, whose requests are answered when a test says so. */
 @Timeout(60)
 class KafkaConnectionTest {
-    private final TestSecurity security = new TestSecurity(new TestImage());
 
-    private final EventLoops loops = EventLoops.open("kafka", 1);
+    private TestDataPlane node;
     private final List<Call> begun = new CopyOnWriteArrayList<>();
     private FrameServer server;
     private Socket client;
 
     @BeforeEach
-    void connect() throws IOException {
+    void connect(@TempDir Path path) throws IOException {
+        node = new TestDataPlane(path);
         Apis apis = new Apis();
         apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis))
                 .serve(ApiKeys.PRODUCE, 0, 13, (call, request) -> begun.add(call))
                 .serve(ApiKeys.HEARTBEAT, 0, 4, (call, request) -> begun.add(call));
         server = FrameServer.start(
-                loops,
+                node.eventLoops,
                 ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                 new FrameLimits(1 << 20, 1 << 20, Duration.ofSeconds(60)),
                 connection -> new KafkaConnection(
                         connection,
                         apis,
                         new ListenerPolicy("kafka", false, false),
-                        security.authentication,
-                        new KafkaConnection.Room() {
-                            public boolean isThere() {
-                                return true;
-                            }
-
-                            public void whenThere(Runnable event) {}
-                        },
+                        node.security.authentication,
+                        node.plane,
                         CallObserver.NONE));
         client = new Socket(InetAddress.getLoopbackAddress(), server.port());
     }
@@ -80,7 +74,7 @@ class KafkaConnectionTest {
     void close() throws IOException {
         client.close();
         server.close();
-        loops.close();
+        node.close();
     }
 
     @Test

@@ -5,12 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.varve.broker.fixture.TestImage;
+import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestSecurity;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ListenerPolicy;
 import io.varve.metadata.access.ScramMechanism;
-import io.varve.transport.EventLoops;
 import io.varve.transport.FrameLimits;
 import io.varve.transport.FrameServer;
 import io.varve.transport.ListenerSocket;
@@ -22,6 +21,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
@@ -50,6 +50,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -61,15 +62,15 @@ class LoginTest {
 
     private static final int THROTTLED_FROM = 6;
 
-    private final EventLoops loops = EventLoops.open("kafka", 1);
-    private final TestSecurity security = new TestSecurity(new TestImage());
+    private TestDataPlane node;
     private final List<String> served = new CopyOnWriteArrayList<>();
     private FrameServer server;
     private Socket client;
     private int handshakeVersion;
 
     @BeforeEach
-    void connect() throws IOException {
+    void connect(@TempDir Path path) throws IOException {
+        node = new TestDataPlane(path);
         Apis apis = new Apis();
         KafkaConnection.serveLogin(apis);
         apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis))
@@ -77,23 +78,17 @@ class LoginTest {
                     served.add(call.caller().principal());
                     call.answer(new HeartbeatResponseData());
                 });
-        security.user("alice");
+        node.security.user("alice");
         server = FrameServer.start(
-                loops,
+                node.eventLoops,
                 ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                 new FrameLimits(1 << 20, 1 << 20, Duration.ofSeconds(60)),
                 connection -> new KafkaConnection(
                         connection,
                         apis,
                         new ListenerPolicy("kafka", false, true),
-                        security.authentication,
-                        new KafkaConnection.Room() {
-                            public boolean isThere() {
-                                return true;
-                            }
-
-                            public void whenThere(Runnable event) {}
-                        },
+                        node.security.authentication,
+                        node.plane,
                         CallObserver.NONE));
         client = new Socket(InetAddress.getLoopbackAddress(), server.port());
     }
@@ -102,7 +97,7 @@ class LoginTest {
     void close() throws IOException {
         client.close();
         server.close();
-        loops.close();
+        node.close();
     }
 
     @Test
@@ -161,7 +156,10 @@ class LoginTest {
     void shouldRefuseAnAuthorizationIdThatIsNotTheUserName(String mechanism, String token) throws IOException {
         handshake(1, mechanism);
         assertThatThrownBy(() -> exchange(token.replace('|', '\0'))).hasMessageContaining("authorization id differs");
-        assertThat(security.audit).singleElement().asString().contains("User:alice", "the authorization id differs");
+        assertThat(node.security.audit)
+                .singleElement()
+                .asString()
+                .contains("User:alice", "the authorization id differs");
         assertNothingIsServed();
     }
 
@@ -170,7 +168,7 @@ class LoginTest {
         handshake(0, "SCRAM-SHA-512");
         assertThatThrownBy(() -> scram(ScramMechanism.SHA_512, "", "wrong", nonce -> nonce))
                 .isInstanceOf(EOFException.class);
-        assertThat(security.audit).singleElement().asString().contains("User:alice", "wrong name or password");
+        assertThat(node.security.audit).singleElement().asString().contains("User:alice", "wrong name or password");
     }
 
     @Test
@@ -181,7 +179,7 @@ class LoginTest {
         send(bytes(heartbeat()));
 
         assertThatThrownBy(this::receive).isInstanceOf(IOException.class);
-        assertThat(security.audit).hasSize(THROTTLED_FROM + 1);
+        assertThat(node.security.audit).hasSize(THROTTLED_FROM + 1);
         assertThat(served).isEmpty();
     }
 
@@ -215,7 +213,7 @@ class LoginTest {
 
     private void failUntilThrottled() {
         for (int i = 0; i < THROTTLED_FROM; i++) {
-            security.authentication.byPlainMessage("root\0alice\0x".getBytes(UTF_8), TestSecurity.ORIGIN);
+            node.security.authentication.byPlainMessage("root\0alice\0x".getBytes(UTF_8), TestSecurity.ORIGIN);
         }
     }
 

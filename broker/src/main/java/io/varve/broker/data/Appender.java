@@ -1,0 +1,318 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import io.netty.buffer.ByteBuf;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.image.TopicImage;
+import io.varve.proto.v1.Acks;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Operation;
+import io.varve.record.BatchCheck;
+import io.varve.record.BatchCodec;
+import io.varve.record.BatchHeader;
+import io.varve.record.CodecMissingException;
+import io.varve.record.InvalidBatchException;
+import io.varve.record.ProducedHeader;
+import io.varve.record.Recompression;
+import io.varve.replication.AckLevel;
+import io.varve.replication.Append;
+import io.varve.replication.Partition;
+import io.varve.replication.RejectReason;
+import io.varve.storage.Chunk;
+import io.varve.transport.ProduceBatch;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The one path from a client's batch to its partition. A batch passes the ACL, the quota, the budget, the internal-topic check, the
+ * partition lookup, the disk and {@link BatchCheck}, in that order. Batches of one appender reach their partitions in the order of the calls.
+ *
+ * <p>The checks run on the thread that received the batch: its bytes are still in that core's cache, and a damaged batch takes no turn of
+ * the partition's loop. <i>Confined to the connection's thread</i>, except where a method says otherwise. No method blocks.
+ */
+public final class Appender implements AutoCloseable {
+    private static final long TIMEOUT_MAX_MILLIS = TimeUnit.MINUTES.toMillis(10);
+
+    /** Above the soft limit of the budget, only a connection with nothing in flight may produce. */
+    private static final long SHARE_BYTES = 1;
+
+    private final DataPlane plane;
+    private final TopicResolver topics;
+    private final RefusedBatches.@Nullable Path path;
+    private final Runnable onRoom;
+    private final MemoryBudget.Account account;
+    private final AtomicInteger queuedForCodecs = new AtomicInteger();
+    private @Nullable Executor codecsInOrder;
+    private long reservedBytes;
+    private volatile long pausedUntilNanos = System.nanoTime(); // volatile: set by the thread that responds
+    private volatile boolean isTimerSet; // volatile: cleared by the timer
+
+    /** @param path null if another node counts the refusals */
+    Appender(DataPlane plane, Caller caller, RefusedBatches.@Nullable Path path, Runnable onRoom) {
+        this.plane = plane;
+        this.topics = new TopicResolver(plane.lookup, Operation.OPERATION_WRITE, caller);
+        this.path = path;
+        this.onRoom = onRoom;
+        this.account = plane.produceBudget.open(topics::caller, onRoom);
+    }
+
+    /** Sets the client of the following batches, for protocols whose connections can log in again. */
+    public void identify(Caller caller) {
+        topics.identify(caller);
+    }
+
+    /**
+     * Finds a topic and checks the permission to write to it.
+     *
+     * @param name empty if the request has the id
+     */
+    public TopicAccess topic(String name, UUID id) {
+        return topics.resolve(name, id);
+    }
+
+    TopicAccess topic(String name) {
+        return topics.resolve(name);
+    }
+
+    /**
+     * Returns how many more bytes the listener may ask its client for. After 0, which the quota, a filling disk or the budget can cause, it
+     * must not read batches until the appender's {@code onRoom} has run.
+     */
+    public long roomBytes() {
+        long pauseMillis = Math.max(
+                topics.caller().produced(0), TimeUnit.NANOSECONDS.toMillis(pausedUntilNanos - System.nanoTime()));
+        if (pauseMillis <= 0) {
+            return account.admit(plane.limits().connectionBytes(), SHARE_BYTES);
+        }
+        account.leaveQueue();
+        if (!isTimerSet) {
+            isTimerSet = true;
+            plane.resources().schedule(this::endPause, pauseMillis);
+        }
+        return 0;
+    }
+
+    private void endPause() {
+        isTimerSet = false;
+        onRoom.run();
+    }
+
+    /** Charges a request whose length is known before it is read, or returns false as {@link #roomBytes} returns 0. */
+    public boolean reserve(int bytes) {
+        if (roomBytes() == 0) {
+            return false;
+        }
+        reservedBytes += bytes;
+        account.charge(bytes);
+        return true;
+    }
+
+    /** Ends the reservation, after the request's batches were appended. */
+    public void releaseReserved() {
+        account.release(reservedBytes);
+        reservedBytes = 0;
+    }
+
+    /** Whether other connections wait for the budget. */
+    public boolean isContended() {
+        return plane.produceBudget.isContended();
+    }
+
+    /** Returns the throttle time for a response, and enforces it for clients that ignore it. Any thread. */
+    public int throttleMillis() {
+        int diskMillis = plane.disk.throttleMillis();
+        if (diskMillis > 0) {
+            pausedUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(diskMillis);
+        }
+        return Math.max(diskMillis, topics.caller().produced(0));
+    }
+
+    /** Appends one batch. It takes over the batch's buffer in every case, and reports every failure through {@code pending}. */
+    public void append(TopicAccess topic, ProduceBatch batch, AppendOptions options, PendingAppend pending) {
+        pending.appender = this;
+        ByteBuf bytes = batch.batch();
+        try {
+            if (topic.denial() == null) {
+                topics.caller().produced(bytes.readableBytes());
+            }
+            TopicImage image = topic.image();
+            charge(pending, bytes.readableBytes(), reservedBytes > 0);
+            pending.partition = partition(image, batch.partition());
+            check(pending.partition, batch, options);
+        } catch (RuntimeException e) {
+            bytes.release();
+            pending.fail(BrokerException.errorOf(e));
+            return;
+        }
+        BatchCodec codec = topic.codec();
+        boolean matches = codec == null || codec == BatchHeader.codec(bytes.nioBuffer(), 0);
+        if (matches && queuedForCodecs.get() == 0) {
+            submit(batch, bytes, options, pending);
+        } else {
+            submitAfterCodecs(batch, matches ? null : codec, options, pending);
+        }
+    }
+
+    /** Clients send batches that were granted before the budget ran out. Past a margin, those are refused. */
+    private void charge(PendingAppend pending, int bytes, boolean isReserved) {
+        MemoryBudget budget = plane.produceBudget;
+        if (!isReserved
+                && budget.usedBytes() >= budget.limitBytes() + plane.limits().connectionBytes()) {
+            throw overBudget();
+        }
+        account.charge(bytes);
+        pending.chargedBytes += bytes;
+    }
+
+    BrokerException overBudget() {
+        return new BrokerException(
+                ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
+                "the node has " + plane.produceBudget.usedBytes()
+                        + " bytes of unacknowledged batches, and its budget is " + plane.produceBudget.limitBytes(),
+                "try again soon, or raise " + MemoryBudget.Kind.PRODUCE.setting());
+    }
+
+    private Partition partition(TopicImage topic, int partition) {
+        if (topic.internal()) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
+                    "partition " + topic.name() + "-" + partition
+                            + " belongs to the cluster itself, which alone writes to it");
+        }
+        return plane.lookup.partition(topic, partition);
+    }
+
+    /** Also normalizes the batch's header in place. */
+    private void check(Partition partition, ProduceBatch batch, AppendOptions options) {
+        if (batch.acks() == Acks.ACKS_UNSPECIFIED || batch.acks() == Acks.UNRECOGNIZED) {
+            throw refused(
+                    ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS,
+                    partition,
+                    "acks " + batch.acks() + " is none of NONE, LEADER, ALL");
+        }
+        if (batch.timeoutMs() < 0) {
+            throw refused(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    partition,
+                    "timeout_ms " + batch.timeoutMs() + " is below 0");
+        }
+        String diskFull = plane.disk.refusal();
+        if (diskFull != null) {
+            throw new BrokerException(PartitionErrors.refused(RejectReason.DISK_FULL, diskFull));
+        }
+        ByteBuffer bytes = batch.batch().nioBuffer();
+        BatchCheck check = BatchCheck.checkProduced(bytes, 0, bytes.remaining(), maxBatchBytes(partition));
+        if (!check.isValid()) {
+            throw new BrokerException(PartitionErrors.of(check.kind(), check.detail(), partition.name()));
+        }
+        try {
+            ProducedHeader.normalize(bytes, 0, System.currentTimeMillis(), options.verifiesMaxTimestamp());
+        } catch (InvalidBatchException e) {
+            throw refused(
+                    ErrorReason.ERROR_REASON_INVALID_RECORD,
+                    partition,
+                    "the records cannot be read: " + e.getMessage());
+        }
+    }
+
+    private int maxBatchBytes(Partition partition) {
+        return Math.min(partition.maxBatchBytes(), plane.limits().maxBatchBytes());
+    }
+
+    private static BrokerException refused(ErrorReason reason, Partition partition, String problem) {
+        return new BrokerException(reason, "partition " + partition.name() + ": " + problem);
+    }
+
+    /** @param codec null for a batch that only waits, so that it does not overtake an earlier one */
+    private void submitAfterCodecs(
+            ProduceBatch batch, @Nullable BatchCodec codec, AppendOptions options, PendingAppend pending) {
+        if (codecsInOrder == null) {
+            codecsInOrder =
+                    MoreExecutors.newSequentialExecutor(plane.resources().codecs());
+        }
+        queuedForCodecs.incrementAndGet();
+        codecsInOrder.execute(() -> {
+            try {
+                submit(
+                        batch,
+                        codec == null ? batch.batch() : recompress(batch.batch(), codec, pending),
+                        options,
+                        pending);
+            } catch (RuntimeException | OutOfMemoryError e) {
+                pending.fail(BrokerException.errorOf(e));
+            } finally {
+                queuedForCodecs.decrementAndGet();
+            }
+        });
+    }
+
+    /** Takes over the original buffer. */
+    private ByteBuf recompress(ByteBuf original, BatchCodec codec, PendingAppend pending) {
+        Partition partition = Objects.requireNonNull(pending.partition);
+        try {
+            ByteBuffer batch = Recompression.to(codec, original.nioBuffer(), maxBatchBytes(partition));
+            int size = batch.remaining();
+            if (size > pending.chargedBytes) {
+                charge(pending, size - pending.chargedBytes, false);
+            }
+            return plane.resources().allocator().directBuffer(size, size).writeBytes(batch);
+        } catch (InvalidBatchException e) {
+            String problem =
+                    "the batch cannot be stored with compression " + codec.lowerCaseName() + ": " + e.getMessage();
+            throw new BrokerException(PartitionErrors.of(e.kind(), problem, partition.name()));
+        } catch (CodecMissingException e) {
+            throw refused(
+                    ErrorReason.ERROR_REASON_UNSUPPORTED_COMPRESSION_TYPE, partition, String.valueOf(e.getMessage()));
+        } finally {
+            original.release();
+        }
+    }
+
+    private static void submit(ProduceBatch batch, ByteBuf bytes, AppendOptions options, PendingAppend pending) {
+        long timeoutMillis = batch.timeoutMs() == 0
+                ? Caller.DEFAULT_TIMEOUT.toMillis()
+                : Math.min(batch.timeoutMs(), TIMEOUT_MAX_MILLIS);
+        AckLevel acks = switch (batch.acks()) {
+            case ACKS_NONE -> AckLevel.NONE;
+            case ACKS_LEADER -> AckLevel.LEADER;
+            default -> AckLevel.ALL;
+        };
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
+        Objects.requireNonNull(pending.partition)
+                .append(new Append(
+                        Chunk.of(bytes), acks, batch.leaderEpoch(), deadlineNanos, pending, options.resumesSequence()));
+    }
+
+    void appended(PendingAppend pending, long nanos) {
+        account.release(pending.chargedBytes);
+        plane.times.appended(nanos);
+    }
+
+    Error failed(PendingAppend pending, Error error) {
+        account.release(pending.chargedBytes);
+        countRefusal(error);
+        return pending.partition == null ? error : plane.lookup.withLeader(error, pending.partition);
+    }
+
+    /** Counts and logs a batch that the listener could not decode. Any thread. */
+    public void countRefusal(Error error) {
+        if (path != null) {
+            plane.refusals.failed(new RefusedBatches.Sender(path, topics.caller()), error);
+        }
+    }
+
+    /** Batches in flight still get their results. */
+    @Override
+    public void close() {
+        releaseReserved();
+        account.close();
+    }
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.security.Caller;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The entry point for records: listeners get their appenders, read sessions and queries here. <i>Thread-safe</i>; no method blocks. */
+public final class DataPlane {
+    final PartitionLookup lookup;
+    final PeerCalls peers;
+    final AppendGate disk;
+    final DataTimes times;
+    final RefusedBatches refusals;
+    final MemoryBudget produceBudget;
+    final MemoryBudget readBudget;
+    final AtomicInteger readers = new AtomicInteger();
+    private final ProducerIds producerIds;
+    private final DataResources resources;
+    private final DataLimits limits;
+    private final PartitionQueries queries;
+    private final RecordAppends appends;
+
+    public DataPlane(
+            PartitionLookup lookup,
+            PeerCalls peers,
+            AppendGate disk,
+            ProducerIds producerIds,
+            DataResources resources,
+            DataLimits limits,
+            DataTimes times,
+            RefusedBatches refusals) {
+        this.lookup = lookup;
+        this.peers = peers;
+        this.disk = disk;
+        this.producerIds = producerIds;
+        this.resources = resources;
+        this.limits = limits;
+        this.times = times;
+        this.refusals = refusals;
+        this.produceBudget = new MemoryBudget(MemoryBudget.Kind.PRODUCE, limits.produceBudgetBytes(), resources);
+        this.readBudget = new MemoryBudget(MemoryBudget.Kind.READ, limits.readBudgetBytes(), resources);
+        this.queries = new PartitionQueries(lookup, peers);
+        this.appends = new RecordAppends(this);
+    }
+
+    /**
+     * Opens the appender of one connection or stream.
+     *
+     * @param onRoom runs on any thread, some time after {@link Appender#roomBytes} returned 0; it must only enqueue
+     */
+    public Appender appender(Caller caller, RefusedBatches.Path path, Runnable onRoom) {
+        return new Appender(this, caller, path, onRoom);
+    }
+
+    /** Opens the read session of one connection, stream or unary call. */
+    public ReadSession reads(Caller caller, ReadSession.StallListener onStall) {
+        return new ReadSession(this, caller, onStall);
+    }
+
+    public PartitionQueries queries() {
+        return queries;
+    }
+
+    /** Appends single records, for clients without a batch codec. */
+    public RecordAppends appends() {
+        return appends;
+    }
+
+    public ProducerIds producerIds() {
+        return producerIds;
+    }
+
+    public List<MemoryBudget> budgets() {
+        return List.of(produceBudget, readBudget);
+    }
+
+    public DataResources resources() {
+        return resources;
+    }
+
+    public DataLimits limits() {
+        return limits;
+    }
+}

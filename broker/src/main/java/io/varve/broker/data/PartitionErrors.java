@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
+import io.varve.record.BatchCheck;
+import io.varve.replication.AppendResult;
+import io.varve.replication.OffsetAnswer;
+import io.varve.replication.RejectReason;
+import java.util.EnumMap;
+import java.util.Map;
+
+/** Converts the refusals of partitions to errors of the public API. */
+final class PartitionErrors {
+    private static final Map<RejectReason, ErrorReason> REASONS = reasons();
+    private static final Map<RejectReason, String> HINTS = hints();
+
+    /** In an error's metadata: of the record that the batch was refused for. */
+    static final String TIMESTAMP = "timestampMs";
+
+    private PartitionErrors() {}
+
+    static ErrorReason reason(RejectReason reason) {
+        return REASONS.getOrDefault(reason, ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR);
+    }
+
+    static Error of(AppendResult.Rejected rejected) {
+        Error error = error(rejected.reason(), rejected.message(), Outcome.OUTCOME_NOT_APPLIED);
+        return rejected.timestampMillis() == AppendResult.NO_TIME
+                ? error
+                : error.toBuilder()
+                        .putMetadata(TIMESTAMP, Long.toString(rejected.timestampMillis()))
+                        .build();
+    }
+
+    static Error of(AppendResult.Indeterminate unknown) {
+        return error(unknown.reason(), unknown.message(), Outcome.OUTCOME_INDETERMINATE);
+    }
+
+    static Error of(OffsetAnswer.Refused refused) {
+        return refused(refused.reason(), refused.message());
+    }
+
+    static Error refused(RejectReason reason, String message) {
+        return error(reason, message, Outcome.OUTCOME_NOT_APPLIED);
+    }
+
+    /** Records that were read are gone; reading may go on at {@code endOffset}. */
+    static Error truncated(long endOffset, String message) {
+        return refused(RejectReason.LOG_TRUNCATED, message).toBuilder()
+                .putMetadata(ReadHandle.END_OFFSET, Long.toString(endOffset))
+                .build();
+    }
+
+    private static Error error(RejectReason reason, String message, Outcome outcome) {
+        return ErrorReasons.error(reason(reason), message, HINTS.getOrDefault(reason, ""), outcome, Map.of());
+    }
+
+    /** For a batch that is not what a producer may send. */
+    static Error of(BatchCheck.Kind kind, String detail, String partition) {
+        String message = "partition " + partition + ": " + detail;
+        return switch (kind) {
+            case TOO_LARGE ->
+                ErrorReasons.error(
+                        ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
+                        message,
+                        "send smaller batches, or raise max.message.bytes of the topic",
+                        Outcome.OUTCOME_NOT_APPLIED,
+                        Map.of());
+            case BAD_CRC, TOO_SHORT, BAD_LENGTH, NOT_ONE_BATCH ->
+                ErrorReasons.error(ErrorReason.ERROR_REASON_CORRUPT_MESSAGE, message);
+            case BAD_CODEC -> ErrorReasons.error(ErrorReason.ERROR_REASON_UNSUPPORTED_COMPRESSION_TYPE, message);
+            default -> ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_RECORD, message);
+        };
+    }
+
+    private static Map<RejectReason, ErrorReason> reasons() {
+        Map<RejectReason, ErrorReason> reasons = new EnumMap<>(RejectReason.class);
+        for (RejectReason reason : RejectReason.values()) {
+            reasons.put(reason, ErrorReason.valueOf("ERROR_REASON_" + reason.name()));
+        }
+        return reasons;
+    }
+
+    private static Map<RejectReason, String> hints() {
+        Map<RejectReason, String> hints = new EnumMap<>(RejectReason.class);
+        String refresh = "refresh the metadata and go to the leader that it names";
+        hints.put(RejectReason.NOT_LEADER_OR_FOLLOWER, refresh);
+        hints.put(RejectReason.FENCED_LEADER_EPOCH, refresh);
+        hints.put(RejectReason.UNKNOWN_LEADER_EPOCH, "try again: this node is about to learn of it");
+        hints.put(RejectReason.LEADER_NOT_AVAILABLE, "try again soon");
+        hints.put(RejectReason.INVALID_REQUIRED_ACKS, "use acks=all, or a producer without idempotence");
+        hints.put(
+                RejectReason.INVALID_TIMESTAMP,
+                "set the producer's clock right, or let the leader stamp the topic (message.timestamp.type=LogAppendTime)");
+        hints.put(RejectReason.UNKNOWN_PRODUCER_ID, "begin a new producer epoch once nothing is outstanding");
+        hints.put(RejectReason.INVALID_PRODUCER_EPOCH, "a newer instance of this producer is at work");
+        hints.put(
+                RejectReason.DISK_FULL,
+                "delete topics, lower their retention, or give the node a larger disk; producers go on by themselves then");
+        hints.put(RejectReason.KAFKA_STORAGE_ERROR, "look into the node's log");
+        hints.put(RejectReason.THROTTLING_QUOTA_EXCEEDED, "try again with fewer batches in flight");
+        hints.put(RejectReason.OFFSET_OUT_OF_RANGE, "start from the beginning or the end");
+        hints.put(RejectReason.LOG_TRUNCATED, "read on from the end offset that the error names");
+        return hints;
+    }
+}

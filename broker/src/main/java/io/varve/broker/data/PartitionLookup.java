@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.Scatter;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TopicNames;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.Uuids;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
+import io.varve.replication.Partition;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Finds this node's replicas, and explains from the metadata why one is not here. <i>Thread-safe</i>; no method blocks. */
+public final class PartitionLookup {
+    /** The replicas on this node. It is asked for every batch. <i>Thread-safe.</i> */
+    public interface Replicas {
+        /** Returns null if this node has no replica of the partition. */
+        @Nullable
+        Partition find(UUID topicId, int partition);
+    }
+
+    private static final Set<ErrorReason> OTHER_LEADER = EnumSet.of(
+            ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
+            ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE,
+            ErrorReason.ERROR_REASON_FENCED_LEADER_EPOCH);
+
+    private final int self;
+    private final Replicas replicas;
+    private final Supplier<MetadataImage> image;
+
+    public PartitionLookup(int self, Replicas replicas, Supplier<MetadataImage> image) {
+        this.self = self;
+        this.replicas = replicas;
+        this.image = image;
+    }
+
+    MetadataImage image() {
+        return image.get();
+    }
+
+    /** @throws BrokerException if there is no such topic */
+    public TopicImage topic(String name) {
+        return image.get().topic(name).orElseThrow(() -> new BrokerException(unknownTopic(name)));
+    }
+
+    @Nullable
+    Partition find(UUID topicId, int partition) {
+        return replicas.find(topicId, partition);
+    }
+
+    boolean isHere(String topic, int partition) {
+        return image.get()
+                .topic(topic)
+                .map(found -> replicas.find(found.id(), partition))
+                .isPresent();
+    }
+
+    /** @throws BrokerException if the partition does not exist, or has no replica here */
+    Partition partition(TopicImage topic, int partition) {
+        Partition found = replicas.find(topic.id(), partition);
+        if (found != null) {
+            return found;
+        }
+        PartitionImage known = topic.partition(partition)
+                .orElseThrow(() -> new BrokerException(error(
+                        ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
+                        "topic %s has partitions 0 to %d, not %d"
+                                .formatted(topic.name(), topic.partitions().size() - 1, partition),
+                        "",
+                        Map.of("topic", topic.name(), "partition", Integer.toString(partition)))));
+        Error elsewhere = ErrorReasons.error(
+                known.hasLeader()
+                        ? ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER
+                        : ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE,
+                "partition %s-%d: leader is node %d in epoch %d (0 for none), not this node"
+                        .formatted(topic.name(), partition, known.leader(), known.leaderEpoch()));
+        throw new BrokerException(withLeader(elsewhere, topic.id(), partition));
+    }
+
+    /** Returns the partition's leader if that is another node, and else {@link Scatter#LOCAL}. */
+    int remoteLeader(String topic, int partition) {
+        return image.get()
+                .topic(topic)
+                .flatMap(found -> found.partition(partition))
+                .filter(found -> found.hasLeader() && found.leader() != self)
+                .map(PartitionImage::leader)
+                .orElse(Scatter.LOCAL);
+    }
+
+    /** Adds the current leader to the metadata of an error that sends the client to another node. */
+    Error withLeader(Error error, Partition partition) {
+        return withLeader(error, partition.id().topicId(), partition.id().partition());
+    }
+
+    private Error withLeader(Error error, UUID topicId, int partition) {
+        MetadataImage now = image.get();
+        PartitionImage known = now.partition(topicId, partition).orElse(null);
+        if (known == null || !OTHER_LEADER.contains(error.getReason())) {
+            return error;
+        }
+        return error.toBuilder()
+                .putMetadata("topic", now.topic(topicId).orElseThrow().name())
+                .putMetadata("topicId", Uuids.toText(topicId))
+                .putMetadata("partition", Integer.toString(partition))
+                .putMetadata("leader", Integer.toString(known.leader()))
+                .putMetadata("leaderEpoch", Integer.toString(known.leaderEpoch()))
+                .putMetadata("metadataIndex", Long.toString(now.index()))
+                .build();
+    }
+
+    static Error unknownTopic(UUID id) {
+        return error(
+                ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_ID,
+                "there is no topic with id " + Uuids.toText(id),
+                "it was deleted, perhaps created again: refresh the metadata",
+                Map.of("topicId", Uuids.toText(id)));
+    }
+
+    /** UNKNOWN_TOPIC_OR_PARTITION, or INVALID_TOPIC_EXCEPTION for a name that no topic can have. */
+    static Error unknownTopic(String name) {
+        return TopicNames.problem(name, true)
+                .map(problem -> ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION, problem))
+                .orElseGet(() -> error(
+                        ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
+                        "there is no topic " + name,
+                        "create it with: varve topic create " + name,
+                        Map.of("topic", name)));
+    }
+
+    private static Error error(ErrorReason reason, String message, String hint, Map<String, String> metadata) {
+        return ErrorReasons.error(reason, message, hint, Outcome.OUTCOME_NOT_APPLIED, metadata);
+    }
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.peer.Scatter;
+import io.varve.broker.security.Caller;
+import io.varve.proto.internal.v1.ForwardListOffsetsRequest;
+import io.varve.proto.internal.v1.ForwardListOffsetsResponse;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.ListOffsetsRequest;
+import io.varve.proto.v1.ListOffsetsResponse;
+import io.varve.proto.v1.OffsetQuery;
+import io.varve.proto.v1.OffsetResult;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Outcome;
+import io.varve.proto.v1.Resource;
+import io.varve.replication.Append;
+import io.varve.replication.OffsetAnswer;
+import io.varve.replication.Partition;
+import io.varve.replication.PartitionStatus;
+import io.varve.replication.RejectReason;
+import io.varve.replication.Role;
+import io.varve.replication.producer.ProducerView;
+import io.varve.storage.EpochEntry;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Answers questions about offsets, leader epochs and producers. Futures fail with a {@link BrokerException}. <i>Thread-safe.</i> */
+public final class PartitionQueries {
+    /** A position in a partition that is not a timestamp. */
+    public enum Position {
+        EARLIEST,
+        LATEST,
+        MAX_TIMESTAMP
+    }
+
+    /** @param leaderEpoch the newest epoch that is not above the requested one; both fields are -1 if there is none */
+    public record EpochEnd(int leaderEpoch, long endOffset) {}
+
+    private final PartitionLookup lookup;
+    private final PeerCalls peers;
+
+    PartitionQueries(PartitionLookup lookup, PeerCalls peers) {
+        this.lookup = lookup;
+        this.peers = peers;
+    }
+
+    /** One partition of a request. A leader epoch of 0 or less is not checked, because epochs begin at 1. */
+    public record Target(String topic, int partition, int leaderEpoch) {}
+
+    public CompletableFuture<OffsetAnswer.Found> offset(Caller caller, Target target, Position position) {
+        return ask(
+                caller,
+                Operation.OPERATION_DESCRIBE,
+                target,
+                partition -> found(
+                        partition,
+                        switch (position) {
+                            case EARLIEST -> partition.beginning();
+                            case LATEST -> partition.end();
+                            case MAX_TIMESTAMP -> partition.atNewestTime();
+                        }));
+    }
+
+    /** The first record that is at least this new; the end, without a timestamp, if there is none. */
+    public CompletableFuture<OffsetAnswer.Found> offset(Caller caller, Target target, long timestampMillis) {
+        return ask(
+                caller,
+                Operation.OPERATION_DESCRIBE,
+                target,
+                partition -> found(partition, partition.at(timestampMillis)));
+    }
+
+    /** Where the records of a leader epoch end. A consumer detects truncation with it. */
+    public CompletableFuture<EpochEnd> epochEnd(Caller caller, Target target, int epoch) {
+        return ask(caller, Operation.OPERATION_DESCRIBE, target, partition -> {
+            PartitionStatus now = requireRole(partition, Set.of(Role.LEADING));
+            if (epoch < 0 || epoch > now.leaderEpoch()) {
+                return CompletableFuture.completedFuture(new EpochEnd(-1, -1));
+            }
+            return partition.epochs().thenApply(epochs -> {
+                int previous = epoch; // It stands for itself if all earlier records are gone.
+                for (EpochEntry entry : epochs) {
+                    if (entry.leaderEpoch() > epoch) {
+                        return new EpochEnd(previous, entry.startOffset());
+                    }
+                    previous = entry.leaderEpoch();
+                }
+                return new EpochEnd(epoch, now.positions().logEndOffset());
+            });
+        });
+    }
+
+    /** The idempotent producers of a partition that this node leads or follows. */
+    public CompletableFuture<List<ProducerView>> producers(Caller caller, Target target) {
+        return ask(caller, Operation.OPERATION_READ, target, partition -> {
+            requireRole(partition, Set.of(Role.LEADING, Role.FOLLOWING));
+            return partition.producers();
+        });
+    }
+
+    /** The state of this node's replica, without an ACL check; empty if it has none. */
+    public Optional<PartitionStatus> status(UUID topicId, int partition) {
+        return Optional.ofNullable(lookup.find(topicId, partition)).map(Partition::status);
+    }
+
+    /** Fails as a whole if one of the topics is denied. All other errors are reported per query. */
+    public CompletableFuture<ListOffsetsResponse> listOffsets(Caller caller, ListOffsetsRequest request) {
+        request.getQueriesList().stream()
+                .map(OffsetQuery::getTopic)
+                .filter(topic -> !topic.isEmpty())
+                .distinct()
+                .forEach(topic -> caller.require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, topic));
+        return (request.getForward()
+                        ? find(request.getQueriesList(), caller.timeLeft())
+                        : local(request.getQueriesList()))
+                .thenApply(results ->
+                        ListOffsetsResponse.newBuilder().addAllResults(results).build());
+    }
+
+    /** Asks the leader of each partition, without an ACL check. The future has one result per query, and never fails. */
+    public CompletableFuture<List<OffsetResult>> find(List<OffsetQuery> queries, Duration timeout) {
+        return Scatter.gather(
+                queries,
+                query -> lookup.remoteLeader(query.getTopic(), query.getPartition()),
+                (node, part) -> node == Scatter.LOCAL ? local(part) : remote(node, part, timeout),
+                (query, error) -> result(query).setError(error).build());
+    }
+
+    private CompletableFuture<List<OffsetResult>> remote(int node, List<OffsetQuery> queries, Duration timeout) {
+        var request = ForwardListOffsetsRequest.newBuilder()
+                .setRequest(ListOffsetsRequest.newBuilder().addAllQueries(queries));
+        return peers.forward(
+                        node, request.build(), ForwardListOffsetsResponse.class, timeout, Outcome.OUTCOME_NOT_APPLIED)
+                .thenApply(response -> response.getResponse().getResultsList());
+    }
+
+    private CompletableFuture<List<OffsetResult>> local(List<OffsetQuery> queries) {
+        return Scatter.all(queries.stream().map(this::local).toList());
+    }
+
+    private CompletableFuture<OffsetResult> local(OffsetQuery query) {
+        Target target = new Target(query.getTopic(), query.getPartition(), Append.ANY_EPOCH);
+        return ask(
+                        Caller.cluster(),
+                        Operation.OPERATION_DESCRIBE,
+                        target,
+                        partition -> found(
+                                partition,
+                                switch (query.getPositionCase()) {
+                                    case BEGINNING -> partition.beginning();
+                                    case END -> partition.end();
+                                    case TIMESTAMP_MS -> partition.at(query.getTimestampMs());
+                                    case OFFSET -> RecordTimes.of(partition, query.getOffset());
+                                    case POSITION_NOT_SET ->
+                                        throw new BrokerException(
+                                                ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                                                "partition " + partition.name()
+                                                        + ": a query without beginning, end, timestamp_ms or offset");
+                                }))
+                .handle((found, failure) -> failure != null
+                        ? result(query)
+                                .setError(BrokerException.errorOf(failure))
+                                .build()
+                        : result(query)
+                                .setOffset(found.offset())
+                                .setTimestampMs(found.timestampMillis())
+                                .setLeaderEpoch(found.leaderEpoch())
+                                .build());
+    }
+
+    private static OffsetResult.Builder result(OffsetQuery query) {
+        return OffsetResult.newBuilder().setTopic(query.getTopic()).setPartition(query.getPartition());
+    }
+
+    /** Authorizes a partition, finds it and checks the client's leader epoch. */
+    <T> CompletableFuture<T> ask(
+            Caller caller, Operation operation, Target target, Function<Partition, CompletableFuture<T>> query) {
+        try {
+            caller.require(operation, Resource.RESOURCE_TOPIC, target.topic());
+            Partition partition = lookup.partition(lookup.topic(target.topic()), target.partition());
+            int epoch = partition.status().leaderEpoch();
+            if (target.leaderEpoch() > 0 && target.leaderEpoch() != epoch) {
+                throw new BrokerException(PartitionErrors.refused(
+                        target.leaderEpoch() < epoch
+                                ? RejectReason.FENCED_LEADER_EPOCH
+                                : RejectReason.UNKNOWN_LEADER_EPOCH,
+                        "partition " + partition.name() + " is in leader epoch " + epoch + ", not "
+                                + target.leaderEpoch()));
+            }
+            return query.apply(partition);
+        } catch (BrokerException refusal) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+    }
+
+    CompletableFuture<OffsetAnswer.Found> found(Partition partition, CompletableFuture<OffsetAnswer> answer) {
+        return answer.thenApply(known -> {
+            if (known instanceof OffsetAnswer.Refused refused) {
+                throw new BrokerException(lookup.withLeader(PartitionErrors.of(refused), partition));
+            }
+            return (OffsetAnswer.Found) known;
+        });
+    }
+
+    private static PartitionStatus requireRole(Partition partition, Set<Role> roles) {
+        PartitionStatus status = partition.status();
+        if (!roles.contains(status.state())) {
+            throw new BrokerException(PartitionErrors.refused(
+                    RejectReason.NOT_LEADER_OR_FOLLOWER,
+                    "partition " + partition.name() + " is not served by this node"));
+        }
+        return status;
+    }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import io.varve.proto.v1.Error;
+import io.varve.replication.AppendCompletion;
+import io.varve.replication.AppendResult;
+import io.varve.replication.Partition;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One batch from its arrival until its result. A listener extends it with its own state, so that a batch costs one object. Exactly one of
+ * the two callbacks runs, once, on any thread and possibly before {@link Appender#append} returns. A callback must not block.
+ */
+public abstract class PendingAppend implements AppendCompletion {
+    private final long arrivedNanos = System.nanoTime();
+
+    @Nullable
+    Appender appender;
+
+    @Nullable
+    Partition partition;
+
+    int chargedBytes;
+
+    /** The batch is as durable as its acks asked for. */
+    protected abstract void onAppended(AppendResult.Appended result);
+
+    /** The error's outcome says whether the batch may be in the log nevertheless. */
+    protected abstract void onFailed(Error error);
+
+    /** The partition's current log start offset; -1 if the batch did not reach a partition. */
+    protected final long logStartOffset() {
+        return partition == null ? -1 : partition.status().positions().logStartOffset();
+    }
+
+    @Override
+    public final void onResult(AppendResult result) {
+        if (result instanceof AppendResult.Appended appended) {
+            Objects.requireNonNull(appender).appended(this, System.nanoTime() - arrivedNanos);
+            onAppended(appended);
+        } else if (result instanceof AppendResult.Rejected rejected) {
+            fail(PartitionErrors.of(rejected));
+        } else {
+            fail(PartitionErrors.of((AppendResult.Indeterminate) result));
+        }
+    }
+
+    final void fail(Error error) {
+        onFailed(Objects.requireNonNull(appender).failed(this, error));
+    }
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import io.varve.proto.v1.Error;
+import io.varve.replication.Delivery;
+import io.varve.replication.Partition;
+import io.varve.replication.PartitionReader;
+import io.varve.replication.ReadListener;
+import io.varve.replication.ReadRequest;
+import io.varve.replication.RejectReason;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** One partition that a {@link ReadSession} reads, in order and without an end. <i>Thread-safe</i>; no method blocks. */
+public final class ReadHandle implements AutoCloseable {
+    /** In the metadata of LOG_TRUNCATED: the offset up to which the log may agree with what the client has read. */
+    public static final String END_OFFSET = "endOffset";
+
+    /** Receives what is read, in order, on the partition's loop. An implementation enqueues and returns. */
+    public interface Listener {
+        /** The listener owns the delivery's buffer, also after the handle was closed. An empty delivery carries only the offsets. */
+        void onDelivery(Delivery delivery);
+
+        /** The read has ended. The listener still has to close the handle. */
+        void onEnd(Error error);
+    }
+
+    private final ReadSession session;
+    private final Partition partition;
+    private final Listener listener;
+    private volatile @Nullable PartitionReader reader; // volatile: set once, before any other method can run
+
+    // Guarded by the session.
+    long unsentBytes;
+    boolean isDemanded = true;
+    boolean isPaused;
+
+    ReadHandle(ReadSession session, Partition partition, Listener listener) {
+        this.session = session;
+        this.partition = partition;
+        this.listener = listener;
+    }
+
+    void start(ReadRequest request) {
+        reader = partition.read(request, new Events());
+    }
+
+    void resume() {
+        isPaused = false;
+        reader().resume();
+    }
+
+    private PartitionReader reader() {
+        return Objects.requireNonNull(reader);
+    }
+
+    /** Allows this many more bytes to be delivered; at least 1. */
+    public void addCredit(long bytes) {
+        reader().addCredit(bytes);
+    }
+
+    /** Says whether the client is waiting for this partition. If it is not, further reads are read-ahead. */
+    public void demand(boolean isWaiting) {
+        session.demand(this, isWaiting);
+    }
+
+    /**
+     * Reports a delivery before it is handed to the transport, and charges the quota. Its {@link Delivery#memoryBytes} stay charged until
+     * {@link ReadSession#flushed}.
+     */
+    public void sent(Delivery delivery) {
+        session.sent(this, delivery);
+        reader().consumed(delivery.sizeBytes());
+    }
+
+    public long highWatermark() {
+        return partition.highWatermark();
+    }
+
+    public long logStartOffset() {
+        return partition.status().positions().logStartOffset();
+    }
+
+    /** Stops reading, and releases the charge of all deliveries that were not sent. Idempotent. */
+    @Override
+    public void close() {
+        if (session.remove(this)) {
+            reader().close();
+        }
+    }
+
+    private final class Events implements ReadListener {
+        @Override
+        public int permit(int wantedBytes) {
+            return session.permit(ReadHandle.this, wantedBytes);
+        }
+
+        @Override
+        public void onRead(int memoryBytes) {
+            session.read(ReadHandle.this, memoryBytes);
+        }
+
+        @Override
+        public void onDelivery(Delivery delivery) {
+            if (delivery.sizeBytes() > 0) {
+                session.plane.times.read(delivery.readNanos());
+            }
+            listener.onDelivery(delivery);
+        }
+
+        @Override
+        public void onTruncated(long endOffset, String message) {
+            end(PartitionErrors.truncated(endOffset, message));
+        }
+
+        @Override
+        public void onEnd(RejectReason reason, String message) {
+            end(PartitionErrors.refused(reason, message));
+        }
+
+        private void end(Error error) {
+            demand(false); // An ended reader must not keep its place in the session's turns.
+            listener.onEnd(session.plane.lookup.withLeader(error, partition));
+        }
+    }
+}

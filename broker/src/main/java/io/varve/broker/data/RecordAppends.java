@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import com.google.protobuf.ByteString;
+import io.netty.buffer.ByteBuf;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.Scatter;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TopicConfigs;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.internal.v1.ForwardAppendRequest;
+import io.varve.proto.internal.v1.ForwardAppendResponse;
+import io.varve.proto.v1.Acks;
+import io.varve.proto.v1.AppendRequest;
+import io.varve.proto.v1.AppendResponse;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.NewRecord;
+import io.varve.proto.v1.Outcome;
+import io.varve.record.BatchBuilder;
+import io.varve.record.BatchCodec;
+import io.varve.record.Murmur2;
+import io.varve.record.RecordHeader;
+import io.varve.record.RecordLabel;
+import io.varve.replication.Append;
+import io.varve.replication.AppendResult;
+import io.varve.replication.Partition;
+import io.varve.transport.ProduceBatch;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** Encodes the records of a unary call as one batch and appends it, here or through the leader. <i>Thread-safe</i>; no method blocks. */
+public final class RecordAppends {
+    /** In an error's metadata: the index in the request of the record that caused it. */
+    private static final String RECORD = "recordIndex";
+
+    private final DataPlane plane;
+    private final AtomicInteger roundRobin = new AtomicInteger();
+
+    RecordAppends(DataPlane plane) {
+        this.plane = plane;
+    }
+
+    /** The future completes on any thread, and fails with a {@link BrokerException}. */
+    public CompletableFuture<AppendResponse> append(Caller caller, AppendRequest request) {
+        return append(caller, request, RefusedBatches.Path.GRPC_UNARY);
+    }
+
+    /** For a request that another node forwarded. That node knows the client, so it counts the refusals that it receives. */
+    CompletableFuture<AppendResponse> appendForwarded(Caller caller, AppendRequest request) {
+        AppendRequest local = request.toBuilder().setAllowForward(false).build();
+        return append(caller, local, request.getAcks() == Acks.ACKS_NONE ? RefusedBatches.Path.GRPC_UNARY : null);
+    }
+
+    private CompletableFuture<AppendResponse> append(
+            Caller caller, AppendRequest request, RefusedBatches.@Nullable Path path) {
+        Appender appender = new Appender(plane, caller, path, () -> {});
+        try {
+            TopicAccess topic = appender.topic(request.getTopic());
+            int partition = check(caller, topic.image(), request);
+            boolean forward = !request.hasAllowForward() || request.getAllowForward();
+            int leader = forward ? plane.lookup.remoteLeader(topic.name(), partition) : Scatter.LOCAL;
+            return leader == Scatter.LOCAL
+                    ? local(appender, caller, topic, partition, request)
+                    : remote(
+                            appender,
+                            caller,
+                            leader,
+                            request.toBuilder().setPartition(partition).build());
+        } catch (BrokerException refusal) {
+            appender.countRefusal(refusal.error());
+            return CompletableFuture.failedFuture(refusal);
+        } finally {
+            appender.close();
+        }
+    }
+
+    /** Returns the partition of a request that is acceptable. */
+    private int check(Caller caller, TopicImage topic, AppendRequest request) {
+        refuseWhileThrottled(caller, caller.produced(0));
+        if (request.getAcks() == Acks.UNRECOGNIZED) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS,
+                    "topic " + topic.name() + ": acks " + request.getAcksValue()
+                            + " is none of 1 (NONE), 2 (LEADER), 3 (ALL)");
+        }
+        if (request.getRecordsCount() == 0) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST, "topic " + topic.name() + ": no records to append");
+        }
+        if (TopicConfigs.isCompacted(topic)) {
+            requireKeys(topic, request);
+        }
+        if (request.hasPartition()) {
+            return request.getPartition();
+        }
+        ByteString key = key(request.getRecords(0));
+        return key == null
+                ? Math.floorMod(roundRobin.getAndIncrement(), topic.partitions().size())
+                : Murmur2.partitionOf(key.toByteArray(), topic.partitions().size());
+    }
+
+    /** A unary call has no stream that the node could stop reading. */
+    static void refuseWhileThrottled(Caller caller, int throttleMillis) {
+        if (throttleMillis > 0) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
+                    caller.principal() + " is " + throttleMillis
+                            + " ms ahead of their quota: wait for as long as throttle_ms says");
+        }
+    }
+
+    /** A compacted topic would keep a record without a key forever. */
+    private static void requireKeys(TopicImage topic, AppendRequest request) {
+        for (int i = 0; i < request.getRecordsCount(); i++) {
+            if (key(request.getRecords(i)) == null) {
+                throw new BrokerException(ErrorReasons.error(
+                        ErrorReason.ERROR_REASON_INVALID_RECORD,
+                        "topic " + topic.name() + " is compacted, which keeps the last record of each key: "
+                                + label(request, i),
+                        "give every record a key, or set cleanup.policy=delete",
+                        Outcome.OUTCOME_NOT_APPLIED,
+                        Map.of("topic", topic.name(), RECORD, Integer.toString(i))));
+            }
+        }
+    }
+
+    private CompletableFuture<AppendResponse> remote(
+            Appender appender, Caller caller, int leader, AppendRequest request) {
+        int throttleMillis = caller.produced(request.getSerializedSize());
+        var forwarded = ForwardAppendRequest.newBuilder().setRequest(request).build();
+        return plane.peers
+                .forward(
+                        leader,
+                        forwarded,
+                        ForwardAppendResponse.class,
+                        caller.timeLeft(),
+                        Outcome.OUTCOME_INDETERMINATE)
+                .whenComplete((response, failure) -> {
+                    if (failure != null) {
+                        appender.countRefusal(BrokerException.errorOf(failure));
+                    }
+                })
+                .thenApply(response -> response.getResponse().toBuilder()
+                        .setThrottleMs(Math.max(response.getResponse().getThrottleMs(), throttleMillis))
+                        .build());
+    }
+
+    private CompletableFuture<AppendResponse> local(
+            Appender appender, Caller caller, TopicAccess topic, int number, AppendRequest request) {
+        Partition partition = plane.lookup.partition(topic.image(), number);
+        if (plane.produceBudget.usedBytes() >= plane.produceBudget.limitBytes()) {
+            throw appender.overBudget();
+        }
+        ByteBuffer batch = encode(request, partition);
+        ByteBuf bytes = plane.resources()
+                .allocator()
+                .directBuffer(batch.remaining(), batch.remaining())
+                .writeBytes(batch);
+        Acks acks = request.getAcks() == Acks.ACKS_UNSPECIFIED ? Acks.ACKS_ALL : request.getAcks();
+        int timeoutMillis =
+                (int) Math.max(1, Math.min(Integer.MAX_VALUE, caller.timeLeft().toMillis()));
+        PendingCall pending = new PendingCall(appender, number, request);
+        appender.append(
+                topic,
+                new ProduceBatch(0, topic.id(), number, Append.ANY_EPOCH, acks, timeoutMillis, bytes),
+                AppendOptions.DEFAULT,
+                pending);
+        if (acks == Acks.ACKS_NONE) {
+            pending.respond(-1);
+        }
+        return pending.response;
+    }
+
+    private static final class PendingCall extends PendingAppend {
+        private final CompletableFuture<AppendResponse> response = new CompletableFuture<>();
+        private final Appender source;
+        private final int number;
+        private final AppendRequest request;
+        private final boolean isSilent;
+
+        PendingCall(Appender source, int number, AppendRequest request) {
+            this.source = source;
+            this.number = number;
+            this.isSilent = request.getAcks() == Acks.ACKS_NONE;
+            // Only a refused timestamp needs the records again, so others do not stay on the heap.
+            boolean isTimed = request.getRecordsList().stream().anyMatch(NewRecord::hasTimestampMs);
+            this.request = isTimed ? request : AppendRequest.getDefaultInstance();
+        }
+
+        void respond(long baseOffset) {
+            response.complete(AppendResponse.newBuilder()
+                    .setPartition(number)
+                    .setBaseOffset(baseOffset)
+                    .setThrottleMs(source.throttleMillis())
+                    .build());
+        }
+
+        @Override
+        protected void onAppended(AppendResult.Appended result) {
+            respond(isSilent ? -1 : result.baseOffset());
+        }
+
+        @Override
+        protected void onFailed(Error error) {
+            response.completeExceptionally(new BrokerException(withRecord(error)));
+        }
+
+        /** Names the record whose timestamp the partition refused. */
+        private Error withRecord(Error error) {
+            String refused = error.getMetadataOrDefault(PartitionErrors.TIMESTAMP, "");
+            for (int i = 0; i < request.getRecordsCount(); i++) {
+                NewRecord record = request.getRecords(i);
+                if (record.hasTimestampMs()
+                        && Long.toString(record.getTimestampMs()).equals(refused)) {
+                    return error.toBuilder()
+                            .setMessage(error.getMessage() + "; it is that of " + label(request, i))
+                            .putMetadata(RECORD, Integer.toString(i))
+                            .build();
+                }
+            }
+            return error;
+        }
+    }
+
+    private static ByteBuffer encode(AppendRequest request, Partition partition) {
+        BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, partition.maxBatchBytes());
+        long now = System.currentTimeMillis();
+        for (int i = 0; i < request.getRecordsCount(); i++) {
+            NewRecord record = request.getRecords(i);
+            long timestamp = record.hasTimestampMs() ? record.getTimestampMs() : now;
+            if (!builder.tryAppend(timestamp, buffer(key(record)), buffer(value(record)), headers(record))) {
+                throw new BrokerException(ErrorReasons.error(
+                        ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
+                        "partition " + partition.name() + ": a batch of at least "
+                                + (builder.estimatedSizeBytes() + record.getSerializedSize()) + " bytes with "
+                                + label(request, i) + ", the limit is " + partition.maxBatchBytes(),
+                        "send fewer or smaller records per call, or raise max.message.bytes of the topic",
+                        Outcome.OUTCOME_NOT_APPLIED,
+                        Map.of("limit", Integer.toString(partition.maxBatchBytes()), RECORD, Integer.toString(i))));
+            }
+        }
+        return builder.build();
+    }
+
+    private static String label(AppendRequest request, int index) {
+        ByteString key = key(request.getRecords(index));
+        return RecordLabel.of(index, request.getRecordsCount(), key == null ? null : key.toByteArray());
+    }
+
+    private static @Nullable ByteString key(NewRecord record) {
+        return switch (record.getKeyCase()) {
+            case KEY_BYTES -> record.getKeyBytes();
+            case KEY_TEXT -> record.getKeyTextBytes();
+            case KEY_NOT_SET -> null;
+        };
+    }
+
+    private static @Nullable ByteString value(NewRecord record) {
+        return switch (record.getValueCase()) {
+            case VALUE_BYTES -> record.getValueBytes();
+            case VALUE_TEXT -> record.getValueTextBytes();
+            case VALUE_NOT_SET -> null;
+        };
+    }
+
+    private static List<RecordHeader> headers(NewRecord record) {
+        List<RecordHeader> headers = new ArrayList<>(record.getHeadersCount());
+        for (io.varve.proto.v1.RecordHeader header : record.getHeadersList()) {
+            headers.add(RecordHeader.of(
+                    header.getKey(), header.hasValue() ? header.getValue().toByteArray() : null));
+        }
+        return headers;
+    }
+
+    private static @Nullable ByteBuffer buffer(@Nullable ByteString bytes) {
+        return bytes == null ? null : bytes.asReadOnlyByteBuffer();
+    }
+}

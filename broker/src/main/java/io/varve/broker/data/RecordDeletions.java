@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.Scatter;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.topic.TopicNames;
+import io.varve.proto.internal.v1.ForwardDeleteRecordsRequest;
+import io.varve.proto.internal.v1.ForwardDeleteRecordsResponse;
+import io.varve.proto.v1.DeleteRecordsRequest;
+import io.varve.proto.v1.DeleteRecordsResponse;
+import io.varve.proto.v1.DeleteRecordsResult;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Outcome;
+import io.varve.proto.v1.RecordsToDelete;
+import io.varve.replication.Append;
+import io.varve.replication.OffsetAnswer;
+import io.varve.replication.Partition;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Deletes the records before an offset, through each partition's leader. It checks no ACLs. <i>Thread-safe</i>; no method blocks. */
+public final class RecordDeletions {
+    private final DataPlane plane;
+
+    public RecordDeletions(DataPlane plane) {
+        this.plane = plane;
+    }
+
+    /** The future has one result per partition, in the same order, and never fails. */
+    public CompletableFuture<DeleteRecordsResponse> delete(DeleteRecordsRequest request, Duration timeout) {
+        boolean forward = !request.hasAllowForward() || request.getAllowForward();
+        return Scatter.gather(
+                        request.getPartitionsList(),
+                        item -> forward
+                                ? plane.lookup.remoteLeader(item.getTopic(), item.getPartition())
+                                : Scatter.LOCAL,
+                        (node, part) -> node == Scatter.LOCAL
+                                ? Scatter.all(part.stream().map(this::local).toList())
+                                : remote(node, part, timeout),
+                        RecordDeletions::failed)
+                .thenApply(results -> DeleteRecordsResponse.newBuilder()
+                        .addAllResults(results)
+                        .build());
+    }
+
+    private CompletableFuture<List<DeleteRecordsResult>> remote(
+            int node, List<RecordsToDelete> items, Duration timeout) {
+        var request = ForwardDeleteRecordsRequest.newBuilder()
+                .setRequest(DeleteRecordsRequest.newBuilder().addAllPartitions(items));
+        return plane.peers
+                .forward(
+                        node,
+                        request.build(),
+                        ForwardDeleteRecordsResponse.class,
+                        timeout,
+                        Outcome.OUTCOME_INDETERMINATE)
+                .thenApply(response -> response.getResponse().getResultsList());
+    }
+
+    private CompletableFuture<DeleteRecordsResult> local(RecordsToDelete item) {
+        var target = new PartitionQueries.Target(item.getTopic(), item.getPartition(), Append.ANY_EPOCH);
+        return plane.queries()
+                .ask(Caller.cluster(), Operation.OPERATION_DELETE, target, partition -> trim(partition, item))
+                .handle((found, failure) -> failure == null
+                        ? result(item).setLogStartOffset(found.offset()).build()
+                        : failed(item, BrokerException.errorOf(failure)));
+    }
+
+    private CompletableFuture<OffsetAnswer.Found> trim(Partition partition, RecordsToDelete item) {
+        if (TopicNames.isReserved(item.getTopic())) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
+                    "partition " + partition.name() + " belongs to the cluster itself, which needs its records");
+        }
+        if (item.getBeforeOffset() < Partition.HIGH_WATERMARK) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    "partition " + partition.name() + ": before_offset is " + item.getBeforeOffset()
+                            + ", not -1 or more");
+        }
+        return plane.queries().found(partition, partition.trim(item.getBeforeOffset()));
+    }
+
+    private static DeleteRecordsResult failed(RecordsToDelete item, Error why) {
+        return result(item).setLogStartOffset(-1).setError(why).build();
+    }
+
+    private static DeleteRecordsResult.Builder result(RecordsToDelete item) {
+        return DeleteRecordsResult.newBuilder().setTopic(item.getTopic()).setPartition(item.getPartition());
+    }
+}

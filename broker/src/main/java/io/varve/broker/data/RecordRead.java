@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import com.google.protobuf.ByteString;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.Scatter;
+import io.varve.broker.security.Caller;
+import io.varve.proto.internal.v1.ForwardReadRequest;
+import io.varve.proto.internal.v1.ForwardReadResponse;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
+import io.varve.proto.v1.ReadRequest;
+import io.varve.proto.v1.ReadResponse;
+import io.varve.proto.v1.StoredRecord;
+import io.varve.record.BatchHeader;
+import io.varve.record.BatchReader;
+import io.varve.record.InvalidBatchException;
+import io.varve.record.LogRecord;
+import io.varve.record.RecordHeader;
+import io.varve.replication.Append;
+import io.varve.replication.Delivery;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One unary read. It waits until there is a record or its time is up, and decodes records on a call thread, never on the partition's loop.
+ * <i>Thread-safe.</i>
+ */
+final class RecordRead implements ReadHandle.Listener {
+    private static final int RECORDS_DEFAULT = 500;
+    private static final int BYTES_DEFAULT = 1 << 20;
+
+    /** Below the 4 MiB that gRPC clients accept in one message by default. */
+    private static final int BYTES_MAX = 3 << 20;
+
+    private static final int DECOMPRESSED_MAX = 64 << 20;
+    private static final long WAIT_MAX_MILLIS = 30_000;
+
+    /** A long poll leaves a quarter of the caller's time, and at most this much, for its response to arrive. */
+    private static final long DEADLINE_MARGIN_MAX_MILLIS = 1_000;
+
+    private final ReadSession session;
+    private final String partition;
+    private final long offset;
+    private final int maxRecords;
+    private final int maxBytes;
+    private final CompletableFuture<ReadResponse> response = new CompletableFuture<>();
+    private final CompletableFuture<ReadHandle> handle = new CompletableFuture<>();
+
+    /** Keeps deliveries in order, and guards the fields below. */
+    private final Executor inOrder;
+
+    private @Nullable ReadResponse empty;
+    private boolean isTimeUp;
+
+    private RecordRead(ReadSession session, ReadRequest request) {
+        this.session = session;
+        this.partition = request.getTopic() + "-" + request.getPartition();
+        this.offset = request.getOffset();
+        this.maxRecords = request.getMaxRecords() == 0 ? RECORDS_DEFAULT : request.getMaxRecords();
+        this.maxBytes = request.getMaxBytes() == 0 ? BYTES_DEFAULT : Math.min(request.getMaxBytes(), BYTES_MAX);
+        this.inOrder =
+                MoreExecutors.newSequentialExecutor(session.plane.resources().calls());
+    }
+
+    /** @throws BrokerException if the read is refused at once */
+    static CompletableFuture<ReadResponse> start(
+            ReadSession session, Caller caller, TopicAccess topic, ReadRequest request) {
+        DataPlane plane = session.plane;
+        String name = topic.image().name();
+        RecordAppends.refuseWhileThrottled(caller, session.throttleMillis());
+        boolean forward = !request.hasAllowForward() || request.getAllowForward();
+        int leader = forward ? plane.lookup.remoteLeader(name, request.getPartition()) : Scatter.LOCAL;
+        CompletableFuture<ReadResponse> read = leader == Scatter.LOCAL
+                ? new RecordRead(session, request).local(caller, topic, request)
+                : plane.peers
+                        .forward(
+                                leader,
+                                ForwardReadRequest.newBuilder()
+                                        .setRequest(request)
+                                        .build(),
+                                ForwardReadResponse.class,
+                                caller.timeLeft(),
+                                Outcome.OUTCOME_NOT_APPLIED)
+                        .thenApply(ForwardReadResponse::getResponse);
+        return read.thenApplyAsync(
+                found -> {
+                    session.sending(found.getSerializedSize());
+                    return withKey(found, request)
+                            .setThrottleMs(caller.consumed(found.getSerializedSize()))
+                            .build();
+                },
+                plane.resources().calls());
+    }
+
+    private static ReadResponse.Builder withKey(ReadResponse read, ReadRequest request) {
+        if (!request.hasKey()) {
+            return read.toBuilder();
+        }
+        return read.toBuilder()
+                .clearRecords()
+                .addAllRecords(read.getRecordsList().stream()
+                        .filter(record -> record.hasKey() && record.getKey().equals(request.getKey()))
+                        .toList());
+    }
+
+    private CompletableFuture<ReadResponse> local(Caller caller, TopicAccess topic, ReadRequest request) {
+        if (offset < 0) {
+            throw invalid("offset " + offset + " is below 0");
+        }
+        if (maxRecords < 0 || maxBytes < 0 || request.getMaxWaitMs() < 0) {
+            throw invalid("max_records " + request.getMaxRecords() + ", max_bytes " + request.getMaxBytes()
+                    + " and max_wait_ms " + request.getMaxWaitMs() + " must not be below 0");
+        }
+        var wanted = new io.varve.replication.ReadRequest(offset, Append.ANY_EPOCH, maxBytes, maxBytes);
+        ReadHandle opened = session.open(topic, request.getPartition(), wanted, this);
+        handle.complete(opened);
+        long leftMillis = caller.timeLeft().toMillis();
+        long waitMillis = Math.min(
+                Math.min(request.getMaxWaitMs(), WAIT_MAX_MILLIS),
+                leftMillis - Math.min(leftMillis / 4, DEADLINE_MARGIN_MAX_MILLIS));
+        var timer = session.plane
+                .resources()
+                .timers()
+                .schedule(() -> inOrder.execute(this::timeUp), waitMillis, TimeUnit.MILLISECONDS);
+        return response.whenComplete((done, failure) -> {
+            timer.cancel(false);
+            opened.close();
+        });
+    }
+
+    private BrokerException invalid(String problem) {
+        return new BrokerException(ErrorReason.ERROR_REASON_INVALID_REQUEST, "partition " + partition + ": " + problem);
+    }
+
+    private void timeUp() {
+        isTimeUp = true;
+        respondIfEmpty();
+    }
+
+    /** A read that has only been waiting for the budget keeps waiting: an empty response would look like the end of the partition. */
+    private void respondIfEmpty() {
+        if (isTimeUp && empty != null && empty.getNextOffset() >= empty.getHighWatermark()) {
+            response.complete(empty);
+        }
+    }
+
+    @Override
+    public void onDelivery(Delivery delivery) {
+        inOrder.execute(() -> {
+            try {
+                if (!response.isDone()) {
+                    decode(delivery);
+                }
+            } catch (InvalidBatchException e) { // The producer's records are malformed, although the CRC is right.
+                response.completeExceptionally(new BrokerException(
+                        ErrorReason.ERROR_REASON_CORRUPT_MESSAGE,
+                        "partition " + partition + ": a batch at or after offset " + offset + ": " + e.getMessage()));
+            } catch (RuntimeException | java.lang.Error e) { // The client must get a response in every case.
+                response.completeExceptionally(e);
+            } finally {
+                delivery.batches().release();
+            }
+        });
+    }
+
+    @Override
+    public void onEnd(Error error) {
+        inOrder.execute(() -> response.completeExceptionally(new BrokerException(error)));
+    }
+
+    private void decode(Delivery delivery) {
+        ReadResponse.Builder answer = numbers(delivery);
+        answer.setNextOffset(decode(delivery.batches().nioBuffer(), answer));
+        if (answer.getRecordsCount() > 0 || (isTimeUp && delivery.sizeBytes() > 0)) {
+            response.complete(answer.build());
+            return;
+        }
+        empty = answer.build();
+        if (delivery.sizeBytes() > 0) { // Compaction has emptied these batches.
+            var unused = handle.thenAccept(opened -> {
+                opened.sent(delivery);
+                session.flushed(delivery.memoryBytes());
+                opened.addCredit(delivery.sizeBytes());
+            });
+        }
+        respondIfEmpty();
+    }
+
+    /** Adds the requested records of these batches, and returns the next offset. */
+    private long decode(ByteBuffer bytes, ReadResponse.Builder answer) {
+        long next = offset;
+        int taken = 0;
+        for (int at = 0; at < bytes.limit(); ) {
+            int size = BatchHeader.sizeInBytes(bytes, at);
+            int leaderEpoch = BatchHeader.partitionLeaderEpoch(bytes, at);
+            long batchEnd = BatchHeader.nextOffset(bytes, at);
+            BatchReader records = BatchReader.of(bytes.slice(at, size), DECOMPRESSED_MAX);
+            while (records.hasNext()) {
+                LogRecord record = records.next();
+                if (record.offset() < offset) {
+                    continue;
+                }
+                StoredRecord stored = stored(record, leaderEpoch);
+                taken += stored.getSerializedSize();
+                if (isFull(answer, taken)) {
+                    return next;
+                }
+                answer.addRecords(stored);
+                next = record.offset() + 1;
+            }
+            next = Math.max(next, batchEnd);
+            at += size;
+        }
+        return next;
+    }
+
+    /** At least one record goes out, however large. */
+    private boolean isFull(ReadResponse.Builder answer, int bytes) {
+        int records = answer.getRecordsCount();
+        return records == maxRecords || (records > 0 && bytes > maxBytes);
+    }
+
+    private static StoredRecord stored(LogRecord record, int leaderEpoch) {
+        StoredRecord.Builder stored = StoredRecord.newBuilder()
+                .setOffset(record.offset())
+                .setTimestampMs(record.timestampMs())
+                .setLeaderEpoch(leaderEpoch);
+        ByteBuffer key = record.key();
+        if (key != null) {
+            stored.setKey(ByteString.copyFrom(key.duplicate()));
+        }
+        ByteBuffer value = record.value();
+        if (value != null) {
+            stored.setValue(ByteString.copyFrom(value.duplicate()));
+        }
+        for (RecordHeader header : record.headers()) {
+            io.varve.proto.v1.RecordHeader.Builder copy =
+                    io.varve.proto.v1.RecordHeader.newBuilder().setKey(header.key());
+            ByteBuffer headerValue = header.value();
+            if (headerValue != null) {
+                copy.setValue(ByteString.copyFrom(headerValue.duplicate()));
+            }
+            stored.addHeaders(copy);
+        }
+        return stored.build();
+    }
+
+    private static ReadResponse.Builder numbers(Delivery delivery) {
+        return ReadResponse.newBuilder()
+                .setHighWatermark(delivery.highWatermark())
+                .setLastStableOffset(delivery.highWatermark()) // equal while there are no transactions
+                .setLogStartOffset(delivery.logStartOffset());
+    }
+}

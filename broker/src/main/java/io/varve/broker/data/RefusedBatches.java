@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import io.varve.broker.security.Caller;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.Outcome;
+
+/** Is told once of every batch that was certainly not appended. Called on loops, so an implementation must not block. <i>Thread-safe.</i> */
+public interface RefusedBatches {
+    /** How a batch reached the node. */
+    enum Path {
+        KAFKA,
+        GRPC_STREAM,
+        GRPC_UNARY
+    }
+
+    /**
+     * Where a batch came from.
+     *
+     * @param clientId untrusted text; empty if the client did not send one
+     * @param host the client's address
+     */
+    record Sender(Path path, String clientId, String host) {
+        Sender(Path path, Caller caller) {
+            this(path, caller.clientId(), caller.origin().host());
+        }
+    }
+
+    /**
+     * @param reason the name of an error reason, such as INVALID_RECORD
+     * @param detail may contain untrusted text
+     */
+    void refused(Sender sender, String reason, String detail);
+
+    /** Ignores an error after which the batch may be in the log. */
+    default void failed(Sender sender, Error error) {
+        if (error.getOutcome() != Outcome.OUTCOME_INDETERMINATE) {
+            refused(sender, ErrorReasons.name(error.getReason()), error.getMessage());
+        }
+    }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.bootstrap;
+
+import io.netty.buffer.PooledByteBufAllocator;
+import io.varve.broker.data.DataLimits;
+import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.DataResources;
+import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.data.ProducerIds;
+import io.varve.broker.peer.PeerCalls;
+import io.varve.metadata.command.BrokerRef;
+import io.varve.node.config.MemoryConfig;
+import io.varve.node.metrics.NodeMetrics;
+import io.varve.node.metrics.RefusedBatchMetrics;
+import io.varve.node.peer.ForwardGrpcService;
+import io.varve.node.registration.ProducerIdBlocks;
+import io.varve.node.upkeep.DiskWatch;
+
+/** Assembles the broker's data plane from the parts of a node. */
+final class DataPlanes {
+    private DataPlanes() {}
+
+    static DataPlane create(
+            Foundation base, PartitionLookup lookup, PeerCalls peers, DiskWatch disk, NodeMetrics metrics) {
+        ProducerIdBlocks blocks = new ProducerIdBlocks(() -> {
+            BrokerRef self = base.broker().broker();
+            return base.controller().controller().allocateProducerIds(self.nodeId(), self.brokerEpoch());
+        });
+        ProducerIds producerIds = new ProducerIds(blocks::next, blocks::retireBelow);
+        base.metadata().source().listen(producerIds);
+        ThreadsStep threads = base.threads();
+        MemoryConfig memory = base.config().memory();
+        DataPlane plane = new DataPlane(
+                lookup,
+                peers,
+                disk,
+                producerIds,
+                new DataResources(
+                        threads.network().workers(), threads.calls(), threads.codecs(), PooledByteBufAllocator.DEFAULT),
+                new DataLimits(memory.maxBatchBytes(), memory.chunkBudgetBytes(), memory.readBudgetBytes()),
+                metrics.times(),
+                new RefusedBatchMetrics(metrics.registry()));
+        base.peers().listener().add(new ForwardGrpcService(plane));
+        return plane;
+    }
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.peer;
+
+import com.google.protobuf.Message;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.PeerCalls;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.internal.v1.ForwardServiceGrpc;
+import io.varve.proto.internal.v1.GroupForwardServiceGrpc;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** {@link PeerCalls} over the peer port. <i>Thread-safe.</i> */
+public final class GrpcPeerCalls implements PeerCalls {
+    /** Each method has a request type of its own. */
+    private static final Map<Class<?>, MethodDescriptor<?, ?>> METHODS = Stream.of(
+                    ForwardServiceGrpc.getServiceDescriptor(), GroupForwardServiceGrpc.getServiceDescriptor())
+            .flatMap(service -> service.getMethods().stream())
+            .collect(Collectors.toUnmodifiableMap(
+                    method -> ((MethodDescriptor.ReflectableMarshaller<?>) method.getRequestMarshaller())
+                            .getMessageClass(),
+                    method -> method));
+
+    private final int self;
+    private final IntFunction<? extends Optional<? extends Channel>> channels;
+
+    /** @param channels by node id; empty if the node's address is unknown */
+    public GrpcPeerCalls(int self, IntFunction<? extends Optional<? extends Channel>> channels) {
+        this.self = self;
+        this.channels = channels;
+    }
+
+    @Override
+    public int self() {
+        return self;
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // The method was found by the request's class.
+    public <R extends Message> CompletableFuture<R> call(
+            int nodeId, Message request, Class<R> responseType, Duration timeout) {
+        Optional<? extends Channel> channel = channels.apply(nodeId);
+        if (channel.isEmpty()) {
+            return CompletableFuture.failedFuture(new Unreachable("its address is not known", null));
+        }
+        var method = (MethodDescriptor<Message, R>) Objects.requireNonNull(METHODS.get(request.getClass()));
+        CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        CompletableFuture<R> response = new CompletableFuture<>();
+        ClientCalls.asyncUnaryCall(channel.get().newCall(method, options), request, new StreamObserver<R>() {
+            @Override
+            public void onNext(R value) {
+                response.complete(value);
+            }
+
+            @Override
+            public void onError(Throwable failure) {
+                response.completeExceptionally(ErrorReasons.fromThrowable(failure)
+                        .<RuntimeException>map(BrokerException::new)
+                        .orElseGet(() -> new Unreachable(String.valueOf(failure.getMessage()), failure)));
+            }
+
+            @Override
+            public void onCompleted() {
+                onError(new IllegalStateException("it answered nothing"));
+            }
+        });
+        return response;
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.transport;
+
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.ServerCall;
+import io.grpc.ServerTransportFilter;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.handler.codec.http2.Http2StreamVisitor;
+import java.net.SocketAddress;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Bounds what the gRPC connections of clients hold on a node, where gRPC offers no means for it.
+ *
+ * <p>A stream that the node does not read still receives up to its flow-control window. When all streams together have more than {@link
+ * #UNREAD_BYTES_MAX} of such data, the connections that have some are not read until their streams catch up. <i>Thread-safe.</i>
+ */
+public final class GrpcConnections extends ServerTransportFilter {
+    static final long UNREAD_BYTES_MAX = 16 << 20;
+
+    private static final Logger LOG = LoggerFactory.getLogger(GrpcConnections.class);
+    private static final Attributes.Key<Channel> CHANNEL = Attributes.Key.create("varve-channel");
+    private static final long PAUSED_CHECK_MILLIS = 10;
+    private static final long CHECK_MILLIS = 100;
+
+    private final Map<List<SocketAddress>, Channel> channels = new ConcurrentHashMap<>(); // by local and remote address
+    private final AtomicLong unreadBytes = new AtomicLong();
+
+    GrpcConnections() {}
+
+    /** Closes the connection of a call. Ending the call alone would not free what waits for the client to read it. */
+    public static void close(ServerCall<?, ?> call, String why) {
+        Channel channel = call.getAttributes().get(CHANNEL);
+        if (channel != null && channel.isOpen()) {
+            LOG.info("closed a connection from {}: {}", channel.remoteAddress(), why);
+            var unused = channel.pipeline().firstContext().close(); // This skips HTTP/2's graceful shutdown.
+        }
+    }
+
+    /** Called for each accepted connection, before gRPC adds its handlers. */
+    void watch(Channel channel) {
+        List<SocketAddress> addresses = Arrays.asList(channel.localAddress(), channel.remoteAddress());
+        channels.put(addresses, channel);
+        var unused = channel.closeFuture().addListener(closed -> channels.remove(addresses, channel));
+        channel.pipeline().addLast(new UnreadBytes());
+    }
+
+    @Override
+    public Attributes transportReady(Attributes transport) {
+        Channel channel = channels.get(Arrays.asList(
+                transport.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR), transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
+        return channel == null
+                ? transport
+                : transport.toBuilder().set(CHANNEL, channel).build();
+    }
+
+    /** <i>Confined to the connection's event loop.</i> */
+    private final class UnreadBytes extends ChannelInboundHandlerAdapter implements Http2StreamVisitor {
+        private @Nullable Http2Connection http2;
+        private long countedBytes;
+        private long foundBytes;
+        private boolean isTimed;
+
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            ctx.fireChannelRead(message);
+            count(ctx);
+        }
+
+        private void count(ChannelHandlerContext ctx) {
+            if (http2 == null) {
+                Http2ConnectionHandler handler = ctx.pipeline().get(Http2ConnectionHandler.class);
+                http2 = handler == null ? null : handler.connection();
+            }
+            foundBytes = 0;
+            try {
+                if (http2 != null && ctx.channel().isOpen()) {
+                    http2.forEachActiveStream(this);
+                }
+            } catch (Http2Exception e) {
+                throw new IllegalStateException("the visitor throws nothing", e);
+            }
+            if (foundBytes == 0 && countedBytes == 0) {
+                return;
+            }
+            boolean isPaused = unreadBytes.addAndGet(foundBytes - countedBytes) > UNREAD_BYTES_MAX && foundBytes > 0;
+            countedBytes = foundBytes;
+            ctx.channel().config().setAutoRead(!isPaused);
+            if (countedBytes > 0 && !isTimed) {
+                isTimed = true;
+                Runnable check = () -> {
+                    isTimed = false;
+                    count(ctx);
+                };
+                var unused = ctx.executor()
+                        .schedule(check, isPaused ? PAUSED_CHECK_MILLIS : CHECK_MILLIS, TimeUnit.MILLISECONDS);
+            }
+        }
+
+        @Override
+        public boolean visit(Http2Stream stream) {
+            foundBytes += Objects.requireNonNull(http2).local().flowController().unconsumedBytes(stream);
+            return true;
+        }
+    }
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.kafka.records;
+
+import io.varve.broker.data.PartitionQueries;
+import io.varve.broker.peer.Scatter;
+import io.varve.kafka.wire.Call;
+import io.varve.kafka.wire.Codes;
+import io.varve.kafka.wire.Handler;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
+
+/** Tells where the records of a leader epoch end. A consumer detects truncation with it. */
+public final class OffsetForLeaderEpoch implements Handler<OffsetForLeaderEpochRequestData> {
+    private final PartitionQueries queries;
+
+    public OffsetForLeaderEpoch(PartitionQueries queries) {
+        this.queries = queries;
+    }
+
+    @Override
+    public void handle(Call call, OffsetForLeaderEpochRequestData request) {
+        OffsetForLeaderEpochResponseData response = new OffsetForLeaderEpochResponseData();
+        List<CompletableFuture<EpochEndOffset>> parts = new ArrayList<>();
+        request.topics().forEach(topic -> {
+            OffsetForLeaderTopicResult results = new OffsetForLeaderTopicResult().setTopic(topic.topic());
+            response.topics().add(results);
+            topic.partitions().forEach(asked -> {
+                EpochEndOffset result = new EpochEndOffset().setPartition(asked.partition());
+                results.partitions().add(result);
+                var target = new PartitionQueries.Target(topic.topic(), asked.partition(), asked.currentLeaderEpoch());
+                parts.add(queries.epochEnd(call.caller(), target, asked.leaderEpoch())
+                        .handle((end, failure) -> failure != null
+                                ? result.setErrorCode(Codes.readCode(failure))
+                                : result.setLeaderEpoch(end.leaderEpoch()).setEndOffset(end.endOffset())));
+            });
+        });
+        call.answer(Scatter.all(parts).thenApply(done -> response));
+    }
+}
