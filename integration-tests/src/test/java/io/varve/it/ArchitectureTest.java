@@ -27,6 +27,21 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The arrows between modules, and the rules that keep the cores pure. */
 class ArchitectureTest {
+    /** What a listener may see: the broker, and the modules that the broker sees. */
+    private static final List<String> LISTENER = List.of(
+            "loop",
+            "proto",
+            "record",
+            "transport",
+            "storage",
+            "replication",
+            "metadata",
+            "coordinator",
+            "group",
+            "broker");
+
+    private static final String[] LISTENERS = {"io.varve.grpc..", "io.varve.kafka.."};
+
     /** Package of each module, and the modules that it may depend on directly. */
     private static final Map<String, List<String>> ARROWS = new TreeMap<>(Map.ofEntries(
             Map.entry("record", List.of()),
@@ -50,9 +65,8 @@ class ArchitectureTest {
                             "metadata",
                             "coordinator",
                             "group")),
-            Map.entry(
-                    "kafka",
-                    List.of("proto", "transport", "storage", "replication", "metadata", "coordinator", "group")),
+            Map.entry("grpc", LISTENER),
+            Map.entry("kafka", LISTENER),
             Map.entry("client", List.of("proto", "record", "transport")),
             Map.entry(
                     "node",
@@ -67,6 +81,7 @@ class ArchitectureTest {
                             "coordinator",
                             "group",
                             "broker",
+                            "grpc",
                             "kafka")),
             Map.entry(
                     "simulation",
@@ -201,16 +216,77 @@ class ArchitectureTest {
                 "io.grpc..",
                 "io.varve.proto..",
                 "io.varve.transport..",
-                "io.varve.node.access..",
-                "io.varve.node.api..",
+                "io.varve.grpc..",
                 "io.varve.node.console..",
                 "io.varve.node.control..",
-                "io.varve.node.data..",
-                "io.varve.node.groups..",
+                "io.varve.node.inspection..",
                 "io.varve.node.peer..",
                 "io.varve.node.quorum..",
                 "io.varve.node.push..",
                 "io.varve.client.internal..");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"node", "broker", "grpc", "kafka"})
+    void shouldHaveNoCyclesBetweenThePackagesOf(String module) {
+        check(slices().matching("io.varve." + module + ".(*)..").should().beFreeOfCycles());
+        check(noClasses()
+                .that()
+                .resideInAPackage("io.varve." + module + ".*..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("io.varve." + module)
+                .because("a module's top package assembles its other packages"));
+    }
+
+    @Test
+    void shouldKeepProtocolsOutOfTheBroker() {
+        check(noClasses()
+                .that()
+                .resideInAPackage("io.varve.broker..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("io.grpc..", "org.apache.kafka..")
+                .orShould()
+                .accessTargetWhere(accessTo("io.varve.proto.ErrorReasons", "toStatus", "fromThrowable"))
+                .because("the broker fails with BrokerException, and each listener maps that to its protocol"));
+    }
+
+    @Test
+    void shouldLeaveReplicasTheControllerAndAclsToTheBroker() {
+        check(noClasses()
+                .that()
+                .resideInAnyPackage(LISTENERS)
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(
+                        ".*\\.(replication\\.Partition|metadata\\.Controller|AccessControl|AccessRules|LocalGroups|RecordDeletions)")
+                .because("a listener only decodes, calls an operation that authorizes, maps the error and encodes"));
+        check(noClasses()
+                .that()
+                .resideInAnyPackage(LISTENERS)
+                .should()
+                .accessTargetWhere(accessTo(
+                        "io.varve.broker.security.Caller",
+                        "may",
+                        "denial",
+                        "require",
+                        "requireOnCluster",
+                        "authorize",
+                        "sees",
+                        "seesTopic",
+                        "seesGroup",
+                        "cluster"))
+                .orShould()
+                .accessTargetWhere(accessTo("io.varve.broker.security.Authentication", "forwarded"))
+                .because("only the broker evaluates ACLs, and only the node acts without a login"));
+    }
+
+    private static DescribedPredicate<JavaAccess<?>> accessTo(String owner, String... members) {
+        return DescribedPredicate.describe(
+                "the target is " + owner + "." + List.of(members),
+                access -> access.getTargetOwner().getName().equals(owner)
+                        && List.of(members).contains(access.getTarget().getName()));
     }
 
     @Test

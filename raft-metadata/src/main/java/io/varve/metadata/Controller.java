@@ -49,7 +49,7 @@ public final class Controller {
     private final Supplier<MetadataImage> image;
     private final Supplier<UUID> ids;
     private final UUID requester;
-    private final AtomicLong requests = new AtomicLong();
+    private final AtomicLong requests;
     private @Nullable MetadataCommand lastReport; // guarded by this
 
     /**
@@ -65,6 +65,20 @@ public final class Controller {
         this.image = image;
         this.ids = ids;
         this.requester = ids.get();
+        this.requests = new AtomicLong();
+    }
+
+    private Controller(Controller node, String principal) {
+        this.commands = command -> node.commands.apply(command.by(principal));
+        this.image = node.image;
+        this.ids = node.ids;
+        this.requester = node.requester;
+        this.requests = node.requests;
+    }
+
+    /** Returns a view of this controller whose commands carry the principal into the metadata log. */
+    public Controller by(String principal) {
+        return new Controller(this, principal);
     }
 
     /** One result for each topic, in the same order. */
@@ -169,9 +183,9 @@ public final class Controller {
         return execute(once(new UnregisterBroker(broker))).thenApply(r -> null);
     }
 
-    /** @param principal who wants it, as rules name them */
-    public CompletableFuture<Void> change(String principal, CommandBody.OfSecurity what) {
-        return execute(once(what).by(principal)).thenApply(r -> null);
+    /** The metadata machine checks the principal, so call this on the result of {@link #by}. */
+    public CompletableFuture<Void> change(CommandBody.OfSecurity what) {
+        return execute(once(what)).thenApply(r -> null);
     }
 
     public CompletableFuture<Void> raiseFeatureLevel(int level) {

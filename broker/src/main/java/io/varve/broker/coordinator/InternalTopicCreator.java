@@ -3,6 +3,7 @@ package io.varve.broker.coordinator;
 
 import static io.varve.broker.coordinator.InternalTopic.notAvailable;
 
+import io.varve.broker.error.BrokerException;
 import io.varve.coordinator.CoordinatorTopic;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.metadata.Controller;
@@ -10,7 +11,6 @@ import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.topic.TopicConfigs;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import java.util.List;
@@ -61,11 +61,10 @@ public final class InternalTopicCreator {
     public @Nullable Error missing() {
         Throwable failure = ready().handle((done, thrown) -> thrown).getNow(null);
         if (failure != null) {
-            Throwable cause = failure.getCause() == null ? failure : failure.getCause();
+            Throwable cause = BrokerException.unwrap(failure);
             return cause instanceof CoordinatorException known
                     ? known.error()
-                    : ErrorReasons.fromThrowable(cause)
-                            .orElseGet(() -> notAvailable(String.valueOf(cause.getMessage()), "try again soon"));
+                    : notAvailable(String.valueOf(cause.getMessage()), "try again soon");
         }
         return exists() ? null : notAvailable(topic.name() + " is being created", "try again soon");
     }

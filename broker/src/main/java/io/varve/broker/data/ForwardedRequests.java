@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import io.varve.broker.peer.Scatter;
+import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
 import io.varve.proto.internal.v1.ForwardAppendRequest;
 import io.varve.proto.internal.v1.ForwardAppendResponse;
@@ -63,7 +63,7 @@ public final class ForwardedRequests {
     public CompletableFuture<ForwardListOffsetsResponse> listOffsets(ForwardListOffsetsRequest forwarded) {
         ListOffsetsRequest request =
                 forwarded.getRequest().toBuilder().setForward(false).build();
-        return Scatter.all(request.getQueriesList().stream()
+        return Futures.all(request.getQueriesList().stream()
                         .map(query -> arrival(query.getTopic(), query.getPartition()))
                         .toList())
                 .thenCompose(here -> plane.queries().listOffsets(Caller.cluster(), request))
@@ -75,7 +75,7 @@ public final class ForwardedRequests {
     public CompletableFuture<ForwardDeleteRecordsResponse> deleteRecords(ForwardDeleteRecordsRequest forwarded) {
         DeleteRecordsRequest request =
                 forwarded.getRequest().toBuilder().setAllowForward(false).build();
-        return Scatter.all(request.getPartitionsList().stream()
+        return Futures.all(request.getPartitionsList().stream()
                         .map(item -> arrival(item.getTopic(), item.getPartition()))
                         .toList())
                 .thenCompose(here -> new RecordDeletions(plane).delete(request, Caller.DEFAULT_TIMEOUT))

@@ -2,6 +2,7 @@
 package io.varve.broker.data;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.peer.Scatter;
 import io.varve.broker.security.Caller;
@@ -142,7 +143,7 @@ public final class PartitionQueries {
     }
 
     private CompletableFuture<List<OffsetResult>> local(List<OffsetQuery> queries) {
-        return Scatter.all(queries.stream().map(this::local).toList());
+        return Futures.all(queries.stream().map(this::local).toList());
     }
 
     private CompletableFuture<OffsetResult> local(OffsetQuery query) {

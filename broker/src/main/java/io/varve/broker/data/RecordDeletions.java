@@ -2,6 +2,7 @@
 package io.varve.broker.data;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
 import io.varve.broker.peer.Scatter;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.topic.TopicNames;
@@ -39,7 +40,7 @@ public final class RecordDeletions {
                                 ? plane.lookup.remoteLeader(item.getTopic(), item.getPartition())
                                 : Scatter.LOCAL,
                         (node, part) -> node == Scatter.LOCAL
-                                ? Scatter.all(part.stream().map(this::local).toList())
+                                ? Futures.all(part.stream().map(this::local).toList())
                                 : remote(node, part, timeout),
                         RecordDeletions::failed)
                 .thenApply(results -> DeleteRecordsResponse.newBuilder()

@@ -2,6 +2,7 @@
 package io.varve.broker.peer;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
 import io.varve.proto.v1.Error;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,12 +49,6 @@ public final class Scatter {
                             indexes.forEach(i -> results.put(i, failed.apply(items.get(i), error)));
                             return null;
                         })));
-        return all(parts).thenApply(done -> List.copyOf(results.values()));
-    }
-
-    /** Completes with all results in order, or fails if one of the futures does. */
-    public static <R> CompletableFuture<List<R>> all(List<CompletableFuture<R>> futures) {
-        return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
+        return Futures.all(parts).thenApply(done -> List.copyOf(results.values()));
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.security;
 
+import com.google.protobuf.Message;
 import io.varve.broker.error.BrokerException;
 import io.varve.group.GroupClient;
 import io.varve.metadata.access.Asker;
@@ -161,6 +162,16 @@ public final class Caller {
         }
     }
 
+    /** As {@link #require}, for an operation on the cluster. */
+    public void requireOnCluster(Operation operation) {
+        require(operation, Resource.RESOURCE_CLUSTER, AccessControl.CLUSTER);
+    }
+
+    /** Requires every permission that the request's {@code option (authorization)} declares: one denied name refuses the whole request. */
+    public void authorize(Message request) {
+        RequestAuthorization.of(request.getDescriptorForType()).check(this, request);
+    }
+
     /** As {@link #may}, for filtering a list: nothing is audited. */
     public boolean sees(Operation operation, Resource resource, String name) {
         return control == null || control.sees(who, operation, resource, name);
@@ -178,6 +189,11 @@ public final class Caller {
     private boolean readsByPattern(String topic) {
         return sees(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic)
                 && may(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic);
+    }
+
+    /** Whether the error reports a missing ACL, as opposed to another refusal with the same reason. */
+    public static boolean isDenial(Error error) {
+        return error.containsMetadata("principal") && error.containsMetadata("operation");
     }
 
     private Error error(Operation operation, Resource resource, String name) {

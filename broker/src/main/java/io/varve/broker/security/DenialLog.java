@@ -3,9 +3,7 @@ package io.varve.broker.security;
 
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AccessRule;
-import io.varve.metadata.access.Asker;
-import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.Refusal;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -47,9 +45,6 @@ public final class DenialLog {
         private long toldMillis;
     }
 
-    /** One question, and how often it was asked. <i>Immutable.</i> */
-    public record Denial(Asker who, Operation operation, Resource resource, String name, long count, long lastMillis) {}
-
     void note(Caller by, AccessRequest question, Optional<AccessRule> rule, AccessMode mode) {
         long now = clock.getAsLong();
         long untold;
@@ -85,16 +80,18 @@ public final class DenialLog {
     }
 
     /** The latest first. */
-    public synchronized List<Denial> all() {
-        List<Denial> found = new ArrayList<>();
-        all.forEach((q, seen) -> found.add(new Denial(
-                new Asker(q.principal(), seen.host),
-                q.question().operation(),
-                q.question().resource(),
-                q.question().name(),
-                seen.count,
-                seen.lastMillis)));
-        found.sort(Comparator.comparingLong(Denial::lastMillis).reversed());
+    public synchronized List<Refusal> all() {
+        List<Refusal> found = new ArrayList<>();
+        all.forEach((asked, seen) -> found.add(Refusal.newBuilder()
+                .setPrincipal(asked.principal())
+                .setHost(seen.host)
+                .setOperation(asked.question().operation())
+                .setResource(asked.question().resource())
+                .setName(asked.question().name())
+                .setCount(seen.count)
+                .setLastMs(seen.lastMillis)
+                .build()));
+        found.sort(Comparator.comparingLong(Refusal::getLastMs).reversed());
         return found;
     }
 }

@@ -9,6 +9,7 @@ import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.OwnerFile;
 import io.varve.broker.security.Passwords;
+import io.varve.grpc.PublicServices;
 import io.varve.grpc.call.CallInterceptor;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.Asker;
@@ -17,12 +18,11 @@ import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
-import io.varve.node.api.ServiceSet;
 import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NetworkConfig;
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -134,7 +134,8 @@ final class AccessStep implements NodeStep {
                 ? CompletableFuture.completedFuture(null)
                 : controller
                         .controller()
-                        .change(Asker.CLUSTER, next.get())
+                        .by(Asker.CLUSTER)
+                        .change(next.get())
                         .thenRun(() -> control()
                                 .audit()
                                 .changed(Caller.cluster(), next.get().toString()));
@@ -171,7 +172,7 @@ final class AccessStep implements NodeStep {
         return Objects.requireNonNull(authentication);
     }
 
-    CallInterceptor interceptor(ListenerPolicy listener, ServiceSet services, CallObserver observer) {
+    CallInterceptor interceptor(ListenerPolicy listener, PublicServices services, CallObserver observer) {
         return new CallInterceptor(listener, authentication(), unchecked, services.definitions(), observer);
     }
 

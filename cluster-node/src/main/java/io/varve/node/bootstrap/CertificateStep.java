@@ -7,7 +7,7 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.SecurityConfig;
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import io.varve.proto.v1.NodeCertificate;
 import io.varve.transport.CertificateNames;
 import io.varve.transport.ClientCertificates;

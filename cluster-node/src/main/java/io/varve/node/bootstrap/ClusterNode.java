@@ -7,7 +7,7 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.LoadedConfig;
 import io.varve.node.config.NodeConfig;
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import io.varve.node.metrics.CallMetrics;
 import io.varve.node.metrics.GroupMetrics;
 import io.varve.node.metrics.NodeGauges;

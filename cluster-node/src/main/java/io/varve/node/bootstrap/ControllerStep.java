@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.grpc.call.CallContext;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.Controller;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.MetadataSource;
-import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.controller.ControllerSettings;
 import io.varve.metadata.runtime.ControllerLoop;
 import io.varve.node.config.NodeConfig;
@@ -71,7 +69,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         ControllerClient asking =
                 ControllerClient.start(LoopThread.factory(), asked, source, PATIENCE, threads.tasks());
         client = asking;
-        controller = new Controller(command -> asking.execute(signed(command)), source::image, Uuids::random);
+        controller = new Controller(asking::execute, source::image, Uuids::random);
     }
 
     @Override
@@ -136,12 +134,6 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
 
     Voters voters() {
         return Objects.requireNonNull(voters);
-    }
-
-    private static MetadataCommand signed(MetadataCommand command) {
-        return CallContext.KEY.get() == null || !command.principal().isEmpty()
-                ? command
-                : command.by(CallContext.caller().principal());
     }
 
     @Override

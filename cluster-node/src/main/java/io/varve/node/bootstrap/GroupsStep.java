@@ -5,21 +5,17 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.coordinator.PartitionCoordinatorLog;
-import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.data.PartitionQueries;
-import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.group.GroupLagSampler;
+import io.varve.broker.group.LocalGroups;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.image.FeatureRange;
-import io.varve.node.groups.GroupForwardGrpcService;
-import io.varve.node.groups.GroupGrpcService;
-import io.varve.node.groups.GroupWatch;
 import io.varve.proto.v1.GroupDescription;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,13 +24,12 @@ import org.slf4j.LoggerFactory;
 final class GroupsStep implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupsStep.class);
-    private static final Duration LOOK = Duration.ofSeconds(10);
+    private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(10);
 
     private final Foundation base;
-    private volatile @Nullable GroupWatch watch; // volatile: set at the start, read by scrapes
+    private volatile @Nullable GroupLagSampler sampler; // volatile: set at the start, read by scrapes
     private @Nullable GroupCoordinator coordinator;
     private @Nullable InternalTopic led;
-    private @Nullable InternalTopicCreator topic;
 
     GroupsStep(Foundation base) {
         this.base = base;
@@ -61,57 +56,40 @@ final class GroupsStep implements NodeStep {
                         PartitionCoordinatorLog.WINDOW_BYTES));
     }
 
-    GroupCoordinator coordinator() {
-        return Objects.requireNonNull(coordinator);
-    }
-
     /** What partitions tell when they begin or cease to lead. */
     InternalTopic led() {
         return Objects.requireNonNull(led);
     }
 
-    /** The public service; the one for other nodes is added to their port. */
-    GroupGrpcService service(PartitionLookup lookup, PartitionQueries offsets, PeerCalls others) {
-        InternalTopic coordinators = led();
-        InternalTopicCreator made = new InternalTopicCreator(
+    GroupCoordinator coordinator() {
+        return Objects.requireNonNull(coordinator);
+    }
+
+    LocalGroups local() {
+        return new LocalGroups(coordinator(), led());
+    }
+
+    InternalTopicCreator offsetsTopic() {
+        return new InternalTopicCreator(
                 GroupSettings.TOPIC,
                 FeatureRange.GROUPS,
                 base.metadata().source()::image,
                 base.controller().controller(),
                 base.config().quorum().voters().size(),
                 base.config().memory().maxBatchBytes());
-        topic = made;
-        base.peers()
-                .listener()
-                .add(new GroupForwardGrpcService(
-                        coordinator(),
-                        coordinators,
-                        base.access().authentication(),
-                        base.threads().calls()));
-        GroupGrpcService service = new GroupGrpcService(
-                coordinator(),
-                coordinators,
-                made,
-                lookup,
-                offsets,
-                others,
-                base.threads().network().workers(),
-                base.threads().calls());
-        var unused = base.threads().timer().every("look at groups", LOOK, () -> {
-            var looking = service.watch().look();
+    }
+
+    void startSampling(PartitionQueries offsets) {
+        GroupLagSampler started = new GroupLagSampler(local(), offsets);
+        var unused = base.threads().timer().every("look at groups", SAMPLE_INTERVAL, () -> {
+            var sampling = started.sample();
         });
-        watch = service.watch();
-        return service;
+        sampler = started;
     }
 
-    /** Completes when the topic that keeps groups is there. */
-    CompletableFuture<Void> ready() {
-        return Objects.requireNonNull(topic).ready().thenApply(there -> null);
-    }
-
-    /** As last looked at. */
+    /** The latest sample. */
     List<GroupDescription> groups() {
-        GroupWatch started = watch;
+        GroupLagSampler started = sampler;
         return started == null ? List.of() : started.groups();
     }
 

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ClientListener;
 import io.varve.grpc.GrpcListener;
 import io.varve.kafka.KafkaListener;
-import io.varve.kafka.cluster.AutoTopicCreator;
-import io.varve.node.api.NodeTroubles;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NodeConfig;
@@ -69,8 +68,6 @@ final class ListenersStep implements NodeStep {
     public void start() throws StartFailure {
         ServerFactory factory = new ServerFactory(
                 threads.network(), ServerSettings.forBatchesUpTo(config.memory().maxBatchBytes()), threads.calls());
-        AutoTopicCreator creator = new AutoTopicCreator(
-                config.cluster().autoCreateTopics(), config.quorum().voters().size());
         for (ListenerConfig listener : addresses.listeners()) {
             String setting = "listeners." + listener.name();
             try {
@@ -91,8 +88,7 @@ final class ListenersStep implements NodeStep {
                                         socket,
                                         threads.network(),
                                         config.memory().maxBatchBytes(),
-                                        services.kafka(),
-                                        creator,
+                                        services.broker(),
                                         observer);
                         });
             } catch (IOException e) {
@@ -115,7 +111,7 @@ final class ListenersStep implements NodeStep {
                     String.join(" or the ", open));
         }
         if (config.network().security().isOn() && !access.control().isEnforcing()) {
-            LOG.warn("UNPROTECTED: {} until varve acl mode enforce", NodeTroubles.NO_RULES);
+            LOG.warn("UNPROTECTED: {} until varve acl mode enforce", NodeProblems.NO_ACLS);
         }
         for (ListenerConfig listener : listeners.keySet()) {
             if (config.network().security().isOn() && !(listener.tls() && listener.mustLogIn())) {

@@ -13,7 +13,7 @@ import io.varve.node.config.HostPort;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.VoterAddress;
 import io.varve.node.control.DiskNotes;
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import io.varve.node.logging.NodeLogging;
 import io.varve.node.quorum.KnownVoters;
 import io.varve.node.quorum.LeaderWatch;

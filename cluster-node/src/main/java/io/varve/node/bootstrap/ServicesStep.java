@@ -1,40 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.Broker;
+import io.varve.broker.admin.AdminContext;
+import io.varve.broker.admin.NodeProfile;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
-import io.varve.broker.data.RecordDeletions;
+import io.varve.broker.inspection.LocalNodeState;
 import io.varve.broker.peer.PeerCalls;
-import io.varve.grpc.data.DataServices;
-import io.varve.grpc.security.LoginGrpcService;
-import io.varve.kafka.port.KafkaNode;
-import io.varve.metadata.MetadataSource;
-import io.varve.metadata.topic.TopicLimits;
-import io.varve.node.api.AskedLeaders;
-import io.varve.node.api.ClusterGrpcService;
-import io.varve.node.api.ConfigGrpcService;
-import io.varve.node.api.InspectionGrpcService;
-import io.varve.node.api.KafkaAdministration;
-import io.varve.node.api.LeaderViews;
-import io.varve.node.api.MetadataGrpcService;
-import io.varve.node.api.MetadataGrpcService.ServerIdentity;
-import io.varve.node.api.NodeCertificates;
-import io.varve.node.api.NodeDisks;
-import io.varve.node.api.NodeSettingAnswers;
-import io.varve.node.api.NodeSettings;
-import io.varve.node.api.NodeTroubles;
-import io.varve.node.api.PlacementGrpcService;
-import io.varve.node.api.QuorumGrpcService;
-import io.varve.node.api.Refusals;
-import io.varve.node.api.SecurityGrpcService;
-import io.varve.node.api.ServiceSet;
-import io.varve.node.api.SettingsGrpcService;
-import io.varve.node.api.TopicGrpcService;
+import io.varve.grpc.PublicServices;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.NodeSetting;
-import io.varve.node.groups.GroupGrpcService;
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
+import io.varve.node.inspection.InspectionServices;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.partition.HostedPartition;
 import io.varve.node.partition.PartitionTable;
@@ -42,20 +22,14 @@ import io.varve.node.peer.GrpcPeerCalls;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.proto.Release;
-import io.varve.proto.internal.v1.InspectDiskResponse;
-import io.varve.proto.v1.ClusterProblem;
-import io.varve.proto.v1.ConfigValue;
-import io.varve.proto.v1.NodeDisk;
-import io.varve.proto.v1.NodeDiskStatus;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the public services, which every listener then serves. */
+/** Assembles the broker, and the services that the listeners and the peer port serve. */
 final class ServicesStep implements NodeStep {
-
-    /** Unacknowledged batches of an idempotent producer per partition, as Kafka's producers have it. */
-    private static final int MAX_IN_FLIGHT_BATCHES = 5;
 
     private final Foundation base;
     private final NodeConfig config;
@@ -66,8 +40,8 @@ final class ServicesStep implements NodeStep {
     private final NodeHealth health;
     private final NodeMetrics metrics;
     private final List<NodeSetting> settings;
-    private @Nullable ServiceSet set;
-    private @Nullable KafkaNode kafka;
+    private @Nullable PublicServices set;
+    private @Nullable Broker broker;
 
     /** @param settings what the node was started with, for people */
     ServicesStep(
@@ -97,81 +71,57 @@ final class ServicesStep implements NodeStep {
 
     @Override
     public void start() {
-        MetadataSource source = base.metadata().source();
-        MetadataGrpcService metadata = new MetadataGrpcService(
-                source::image, identity(), base.threads().tasks());
-        changes.listen(metadata.watchers()::imageChanged);
-        LeaderViews leaders = leaders();
+        Supplier<MetadataImage> image = base.metadata().source()::image;
+        int self = config.identity().id();
+        Executor calls = base.threads().calls();
+        AccessStep access = base.access();
+        PeerChannels channels = base.peers().channels();
+        PeerCalls peers = new GrpcPeerCalls(self, node -> channels.channel(node, PeerChannels.Use.CALLS));
         PartitionTable table = partitions.partitions().table();
         PartitionLookup lookup = new PartitionLookup(
-                config.identity().id(),
+                self,
                 (topic, partition) -> table.find(topic, partition)
                         .map(HostedPartition::partition)
                         .orElse(null),
-                source::image);
-        PeerCalls elsewhere = new GrpcPeerCalls(
-                config.identity().id(), node -> base.peers().channels().channel(node, PeerChannels.Use.CALLS));
-        DataPlane plane = DataPlanes.create(base, lookup, elsewhere, disk, metrics);
-        TopicGrpcService topics = new TopicGrpcService(
-                base.controller().controller(),
-                source::image,
-                partitions.partitions().follower()::whenApplied,
-                leaders,
-                new RecordDeletions(plane),
-                config.cluster().topicDefaults(),
-                config.memory().maxBatchBytes());
-        GroupGrpcService groupCalls = groups.service(lookup, plane.queries(), elsewhere);
-        ClusterGrpcService cluster = cluster(source, leaders, groupCalls);
-        set = new ServiceSet(
-                topics,
-                configs(source),
-                new ServiceSet.ForOperators(
-                        cluster,
-                        new PlacementGrpcService(
-                                base.controller().controller(),
-                                source::image,
-                                leaders,
-                                base.threads().calls()),
-                        quorum(source),
-                        security(source),
-                        new LoginGrpcService(base.access().authentication())),
-                metadata,
-                new DataServices(plane),
-                groupCalls);
-        kafka = new KafkaNode(
-                config.identity().id(),
+                image);
+        DataPlane data = DataPlanes.create(base, lookup, peers, disk, metrics);
+        LocalNodeState local = new NodeInspector(base, partitions.partitions(), disk, health, metrics, settings);
+        AdminContext context =
+                new AdminContext(profile(), image, base.controller().controller(), local, peers, calls);
+        broker = Broker.create(
+                context,
+                access.authentication(),
+                access.control(),
+                data,
+                lookup,
+                groups.local(),
+                groups.offsetsTopic(),
+                base.threads().tasks());
+        changes.listen(broker::imageChanged);
+        set = new PublicServices(broker, base.threads().network().workers(), calls);
+        groups.startSampling(data.queries());
+        InspectionServices.of(local, access.control().denials(), calls)
+                .forEach(base.peers().listener()::add);
+        base.peers().listener().add(InspectionServices.ofGroups(groups.local(), access.authentication(), calls));
+    }
+
+    private NodeProfile profile() {
+        return new NodeProfile(
                 base.data().directory().identity().clusterId(),
-                source::image,
-                plane,
-                new KafkaAdministration(
-                        set,
-                        this::ownDisk,
-                        base.controller().controller(),
-                        base.access().control().audit(),
-                        base.threads().calls()),
-                groups.coordinator(),
-                groups::ready,
-                base.access().authentication());
+                config.identity().id(),
+                Release.text(),
+                config.memory().maxBatchBytes(),
+                config.cluster().topicDefaults(),
+                config.cluster().autoCreateTopics(),
+                config.quorum().voters().size());
     }
 
-    private ConfigGrpcService configs(MetadataSource source) {
-        List<ConfigValue> own = NodeSettingAnswers.values(settings);
-        base.peers().listener().add(new SettingsGrpcService(own));
-        return new ConfigGrpcService(
-                base.controller().controller(),
-                source::image,
-                partitions.partitions().follower()::whenApplied,
-                new NodeSettings(config.identity().id(), own, base.peers().channels(), AskedLeaders.PATIENCE),
-                config.memory().maxBatchBytes());
-    }
-
-    ServiceSet set() {
+    PublicServices set() {
         return Objects.requireNonNull(set);
     }
 
-    /** What a listener that speaks Kafka's protocol serves. */
-    KafkaNode kafka() {
-        return Objects.requireNonNull(kafka);
+    Broker broker() {
+        return Objects.requireNonNull(broker);
     }
 
     void endStreams() {
@@ -183,105 +133,5 @@ final class ServicesStep implements NodeStep {
     @Override
     public void stop() {
         endStreams();
-    }
-
-    private LeaderViews leaders() {
-        int self = config.identity().id();
-        LedHere local = new LedHere(self, base.metadata()::voter, partitions.partitions(), disk);
-        base.peers()
-                .listener()
-                .add(new InspectionGrpcService(
-                        local, this::ownReport, base.threads().calls()));
-        return new AskedLeaders(
-                self, base.metadata().known()::nodes, local, base.peers().channels(), AskedLeaders.PATIENCE);
-    }
-
-    private ClusterGrpcService cluster(MetadataSource source, LeaderViews leaders, GroupGrpcService groupCalls) {
-        ClusterGrpcService cluster = new ClusterGrpcService(
-                base.data().directory().identity().clusterId(),
-                config.identity().id(),
-                source::image,
-                base.controller().controller(),
-                leaders,
-                new NodeDisks(
-                        config.identity().id(), this::ownReport, base.peers().channels(), NodeDisks.PATIENCE),
-                groupCalls::describe);
-        cluster.absences().imageChanged();
-        changes.listen(cluster.absences()::imageChanged);
-        return cluster;
-    }
-
-    private SecurityGrpcService security(MetadataSource source) {
-        Refusals refusals = new Refusals(
-                config.identity().id(),
-                source::image,
-                base.access().control().denials(),
-                base.peers().channels(),
-                AskedLeaders.PATIENCE);
-        base.peers().listener().add(refusals);
-        NodeCertificates certificates = new NodeCertificates(
-                base.access().certificate()::describe,
-                source::image,
-                base.peers().channels());
-        base.peers().listener().add(certificates);
-        return new SecurityGrpcService(
-                base.controller().controller(), base.access().control(), refusals, certificates);
-    }
-
-    private QuorumGrpcService quorum(MetadataSource source) {
-        return new QuorumGrpcService(
-                base.metadata().quorum().changes(),
-                base.metadata().known(),
-                () -> source.image().controller().nodeId(),
-                base.peers().channels());
-    }
-
-    private InspectDiskResponse ownReport() {
-        return InspectDiskResponse.newBuilder()
-                .setDisk(ownDisk())
-                .setTraffic(metrics.traffic())
-                .addAllProblems(NodeTroubles.of(config.identity().id(), health))
-                .addAllProblems(unprotected())
-                .build();
-    }
-
-    /** One is enough to tell. */
-    private List<ClusterProblem> unprotected() {
-        boolean rulesCount = base.access().control().isEnforcing();
-        if (config.network().security().isOn() && !rulesCount) {
-            return List.of(NodeTroubles.withoutRules(config.identity().id()));
-        }
-        return config.network().unprotected(rulesCount).stream()
-                .limit(1)
-                .map(port -> NodeTroubles.unprotected(config.identity().id(), port))
-                .toList();
-    }
-
-    private NodeDisk ownDisk() {
-        DiskWatch.Look look = disk.now();
-        return NodeDisk.newBuilder()
-                .setDirectory(config.storage().directory().toString())
-                .setStatus(
-                        switch (look.state()) {
-                            case OK -> NodeDiskStatus.NODE_DISK_STATUS_OK;
-                            case SOFT -> NodeDiskStatus.NODE_DISK_STATUS_NEARLY_FULL;
-                            case FULL -> NodeDiskStatus.NODE_DISK_STATUS_FULL;
-                            case OFFLINE -> NodeDiskStatus.NODE_DISK_STATUS_OFFLINE;
-                        })
-                .setFreeBytes(look.freeBytes())
-                .setSoftWatermarkBytes(disk.watermarks().softFreeBytes())
-                .setHardWatermarkBytes(disk.watermarks().hardFreeBytes())
-                .setMessage(look.message())
-                .build();
-    }
-
-    private ServerIdentity identity() {
-        return new ServerIdentity(
-                base.data().directory().identity().clusterId(),
-                config.identity().id(),
-                Release.text(),
-                config.memory().maxBatchBytes(),
-                MAX_IN_FLIGHT_BATCHES,
-                TopicLimits.MAX_PARTITIONS);
     }
 }

@@ -5,7 +5,7 @@ import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.NodeConfig;
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import io.varve.node.upkeep.CodecCheck;
 import io.varve.node.upkeep.Compactor;
 import io.varve.node.upkeep.DiskWatch;

@@ -17,11 +17,11 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Origin;
+import io.varve.grpc.PublicServices;
 import io.varve.grpc.call.CallInterceptor;
 import io.varve.grpc.call.Replies;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
-import io.varve.node.api.ServiceSet;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.LoginResponse;
@@ -80,7 +80,7 @@ public final class ConsoleCalls implements AutoCloseable {
     private final Map<String, ServerMethodDefinition<?, ?>> methods;
 
     public ConsoleCalls(
-            String listener, ServiceSet services, Authentication authentication, CallInterceptor interceptor) {
+            String listener, PublicServices services, Authentication authentication, CallInterceptor interceptor) {
         List<ServerServiceDefinition> all = services.definitions();
         this.listener = listener;
         this.authentication = authentication;

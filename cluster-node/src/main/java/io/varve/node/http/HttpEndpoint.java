@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
+import io.varve.node.health.NodeHealth;
 import io.varve.node.metrics.NodeMetrics;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -10,8 +10,13 @@ import io.grpc.stub.StreamObserver;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.internal.v1.CertificateServiceGrpc;
 import io.varve.proto.internal.v1.ForwardServiceGrpc;
 import io.varve.proto.internal.v1.GroupForwardServiceGrpc;
+import io.varve.proto.internal.v1.InspectionServiceGrpc;
+import io.varve.proto.internal.v1.RefusalServiceGrpc;
+import io.varve.proto.internal.v1.SettingsServiceGrpc;
+import io.varve.proto.internal.v1.VoteServiceGrpc;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -26,7 +31,13 @@ import java.util.stream.Stream;
 public final class GrpcPeerCalls implements PeerCalls {
     /** Each method has a request type of its own. */
     private static final Map<Class<?>, MethodDescriptor<?, ?>> METHODS = Stream.of(
-                    ForwardServiceGrpc.getServiceDescriptor(), GroupForwardServiceGrpc.getServiceDescriptor())
+                    ForwardServiceGrpc.getServiceDescriptor(),
+                    GroupForwardServiceGrpc.getServiceDescriptor(),
+                    InspectionServiceGrpc.getServiceDescriptor(),
+                    SettingsServiceGrpc.getServiceDescriptor(),
+                    RefusalServiceGrpc.getServiceDescriptor(),
+                    CertificateServiceGrpc.getServiceDescriptor(),
+                    VoteServiceGrpc.getServiceDescriptor())
             .flatMap(service -> service.getMethods().stream())
             .collect(Collectors.toUnmodifiableMap(
                     method -> ((MethodDescriptor.ReflectableMarshaller<?>) method.getRequestMarshaller())

@@ -3,7 +3,7 @@ package io.varve.node.quorum;
 
 import io.varve.metadata.VoterSet;
 import io.varve.node.config.VoterAddress;
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

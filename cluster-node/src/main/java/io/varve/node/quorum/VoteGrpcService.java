@@ -4,6 +4,7 @@ package io.varve.node.quorum;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import io.varve.grpc.call.Replies;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.VoterSet;
 import io.varve.proto.internal.v1.GrantVoteRequest;
@@ -13,7 +14,6 @@ import io.varve.proto.internal.v1.LeadVoterChangeResponse;
 import io.varve.proto.internal.v1.ListVotersRequest;
 import io.varve.proto.internal.v1.ListVotersResponse;
 import io.varve.proto.internal.v1.VoteServiceGrpc;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
@@ -115,7 +115,7 @@ public final class VoteGrpcService extends VoteServiceGrpc.VoteServiceImplBase {
     public void leadVoterChange(LeadVoterChangeRequest request, StreamObserver<LeadVoterChangeResponse> observer) {
         var unused = changes.ask(request.getChange()).whenComplete((answer, failure) -> {
             if (failure != null) {
-                observer.onError(failure instanceof CompletionException ? failure.getCause() : failure);
+                observer.onError(Replies.status(failure));
             } else {
                 observer.onNext(
                         LeadVoterChangeResponse.newBuilder().setAnswer(answer).build());

@@ -4,6 +4,7 @@ package io.varve.node.quorum;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.varve.broker.error.BrokerException;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.QuorumState;
@@ -26,7 +27,6 @@ import io.varve.node.config.HostPort;
 import io.varve.node.control.NodeDialler;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.peer.PeerChannels.Use;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.GrantVoteRequest;
 import io.varve.proto.internal.v1.VoteServiceGrpc;
 import io.varve.proto.v1.ChangeVotersRequest;
@@ -130,12 +130,12 @@ public final class VoterChanges {
         return now.soon();
     }
 
-    private static StatusRuntimeException failed(ErrorReason reason, String message, String hint) {
+    private static BrokerException failed(ErrorReason reason, String message, String hint) {
         return failed(MetadataError.of(reason, message, hint), Outcome.OUTCOME_NOT_APPLIED);
     }
 
-    private static StatusRuntimeException failed(MetadataError why, Outcome outcome) {
-        return ErrorReasons.toStatus(ErrorReasons.error(why.reason(), why.message(), why.hint(), outcome, Map.of()));
+    private static BrokerException failed(MetadataError why, Outcome outcome) {
+        return new BrokerException(BrokerException.errorOf(why, outcome));
     }
 
     /** One change on its way. <i>Runs on one thread.</i> */
@@ -178,7 +178,7 @@ public final class VoterChanges {
                     step(wanted);
                     wanted = new Wish(wish.remove(), wish.add(), true);
                 }
-            } catch (StatusRuntimeException e) {
+            } catch (BrokerException e) {
                 answer.completeExceptionally(e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.upkeep;
 
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import io.varve.record.BatchCodec;
 import io.varve.record.CodecMissingException;
 import java.util.List;

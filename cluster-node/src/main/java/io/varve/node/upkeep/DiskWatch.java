@@ -3,7 +3,7 @@ package io.varve.node.upkeep;
 
 import io.varve.broker.data.AppendGate;
 import io.varve.node.config.DiskConfig;
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import io.varve.storage.StorageException;
 import java.nio.file.Path;
 import java.util.Optional;

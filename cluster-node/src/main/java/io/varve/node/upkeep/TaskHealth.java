@@ -2,7 +2,7 @@
 package io.varve.node.upkeep;
 
 import io.varve.metadata.runtime.TaskWatch;
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;

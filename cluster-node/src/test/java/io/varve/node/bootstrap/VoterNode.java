@@ -5,7 +5,7 @@ import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.ConfigException;
 import io.varve.node.config.NodeConfig;
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import io.varve.proto.Uuids;
 import io.varve.storage.file.RealFiles;
 import java.io.IOException;

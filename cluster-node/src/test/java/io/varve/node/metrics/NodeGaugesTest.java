@@ -3,7 +3,7 @@ package io.varve.node.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import io.varve.node.upkeep.TaskHealth;
 import org.junit.jupiter.api.Test;
 

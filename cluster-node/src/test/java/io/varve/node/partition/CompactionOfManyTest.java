@@ -8,7 +8,7 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.DiskConfig;
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import io.varve.node.upkeep.Compactor;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.TaskHealth;

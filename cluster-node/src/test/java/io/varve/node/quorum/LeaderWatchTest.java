@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.QuorumConfig;
 import io.varve.node.config.VoterAddress;
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -4,7 +4,7 @@ package io.varve.node.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.node.config.DiskConfig;
-import io.varve.node.http.NodeHealth;
+import io.varve.node.health.NodeHealth;
 import io.varve.storage.StorageException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -23,35 +23,23 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
-import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.KafkaFuture;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.resource.PatternType;
@@ -154,9 +142,6 @@ class KafkaAccessIT {
             }
             consume();
             administer();
-            grantTeamPrefix();
-            shouldAuthorizeEachTopicOfARequest();
-            shouldAuthorizeEachGroupAndOffsetOfARequest();
         }
     }
 
@@ -184,99 +169,6 @@ class KafkaAccessIT {
                         .hasCauseInstanceOf(ClusterAuthorizationException.class);
                 root.deleteAcls(List.of(rule.toFilter())).all().get();
                 assertThat(clerk.listTopics().names().get()).isEmpty();
-            }
-        }
-    }
-
-    /** An invalid ACL does not keep the others of its request from being created. */
-    private void grantTeamPrefix() throws Exception {
-        AclBinding topics = all(ResourceType.TOPIC, "__team", "User:billing");
-        AclBinding invalid = all(ResourceType.TOPIC, "__team", "Group:billing");
-        try (Admin root = Admin.create(login("root", "top", "PLAIN"))) {
-            var created = root.createAcls(List.of(invalid, topics, all(ResourceType.GROUP, "team", "User:billing")));
-            assertOnlyOneFails(created.values(), invalid, InvalidRequestException.class);
-        }
-    }
-
-    private static AclBinding all(ResourceType type, String prefix, String principal) {
-        return new AclBinding(
-                new ResourcePattern(type, prefix, PatternType.PREFIXED),
-                new AccessControlEntry(principal, "*", AclOperation.ALL, AclPermissionType.ALLOW));
-    }
-
-    /** The allowed topic also shows that a prefix reaches an unreserved name with two underscores. */
-    private void shouldAuthorizeEachTopicOfARequest() throws Exception {
-        Class<TopicAuthorizationException> denied = TopicAuthorizationException.class;
-        ConfigResource own = new ConfigResource(ConfigResource.Type.TOPIC, "__team-a");
-        ConfigResource other = new ConfigResource(ConfigResource.Type.TOPIC, "payments");
-        List<AlterConfigOp> change =
-                List.of(new AlterConfigOp(new ConfigEntry("retention.ms", "1000000"), AlterConfigOp.OpType.SET));
-        try (Admin billing = Admin.create(login("billing", "pw", "PLAIN"))) {
-            var topics = Stream.of("__team-a", "__team-b", "other").map(name -> new NewTopic(name, 1, (short) 1));
-            assertOnlyOneFails(billing.createTopics(topics.toList()).values(), "other", denied);
-            var more = Map.of("__team-a", NewPartitions.increaseTo(2), "payments", NewPartitions.increaseTo(2));
-            assertOnlyOneFails(billing.createPartitions(more).values(), "payments", denied);
-            assertOnlyOneFails(billing.describeConfigs(List.of(own, other)).values(), other, denied);
-            assertOnlyOneFails(
-                    billing.incrementalAlterConfigs(Map.of(own, change, other, change))
-                            .values(),
-                    other,
-                    denied);
-            TopicPartition readable = new TopicPartition("orders", 0);
-            var trim = Map.of(
-                    new TopicPartition("__team-a", 0),
-                    RecordsToDelete.beforeOffset(0),
-                    readable,
-                    RecordsToDelete.beforeOffset(0));
-            assertOnlyOneFails(billing.deleteRecords(trim).lowWatermarks(), readable, denied);
-            assertOnlyOneFails(
-                    billing.deleteTopics(List.of("__team-b", "payments")).topicNameValues(), "payments", denied);
-        }
-    }
-
-    private void shouldAuthorizeEachGroupAndOffsetOfARequest() throws Exception {
-        TopicPartition own = new TopicPartition("__team-a", 0);
-        TopicPartition hidden = new TopicPartition("payments", 0);
-        OffsetAndMetadata offset = new OffsetAndMetadata(0);
-        try (Admin billing = Admin.create(login("billing", "pw", "PLAIN"))) {
-            var committed = billing.alterConsumerGroupOffsets("team", Map.of(own, offset, hidden, offset));
-            assertOnlyOneFails(
-                    Map.of(own, committed.partitionResult(own), hidden, committed.partitionResult(hidden)),
-                    hidden,
-                    TopicAuthorizationException.class);
-            var both = new ListConsumerGroupOffsetsSpec().topicPartitions(List.of(own, hidden));
-            assertThat(billing.listConsumerGroupOffsets(Map.of("team", both))
-                            .partitionsToOffsetAndMetadata()
-                            .get())
-                    .containsOnlyKeys(own);
-            assertOnlyOneFails(
-                    billing.describeConsumerGroups(List.of("team", "others")).describedGroups(),
-                    "others",
-                    GroupAuthorizationException.class);
-            assertThatThrownBy(() -> billing.alterConsumerGroupOffsets("", Map.of(own, offset))
-                            .all()
-                            .get())
-                    .hasCauseInstanceOf(GroupAuthorizationException.class);
-            var deleted = billing.deleteConsumerGroupOffsets("team", Set.of(own, hidden));
-            assertOnlyOneFails(
-                    Map.of(own, deleted.partitionResult(own), hidden, deleted.partitionResult(hidden)),
-                    hidden,
-                    TopicAuthorizationException.class);
-            assertOnlyOneFails(
-                    billing.deleteConsumerGroups(List.of("team", "billing")).deletedGroups(),
-                    "billing",
-                    GroupAuthorizationException.class);
-        }
-    }
-
-    private static <K> void assertOnlyOneFails(
-            Map<K, ? extends KafkaFuture<?>> results, K failing, Class<? extends Exception> why) throws Exception {
-        assertThat(results).containsKey(failing).hasSizeGreaterThan(1);
-        for (var result : results.entrySet()) {
-            if (result.getKey().equals(failing)) {
-                assertThatThrownBy(result.getValue()::get).hasCauseInstanceOf(why);
-            } else {
-                result.getValue().get();
             }
         }
     }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka;
 
+import io.varve.broker.Broker;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ClientListener;
 import io.varve.broker.listener.ListenerPolicy;
-import io.varve.kafka.cluster.AutoTopicCreator;
 import io.varve.kafka.cluster.DescribeCluster;
 import io.varve.kafka.cluster.DescribeLogDirs;
 import io.varve.kafka.cluster.DescribeQuorum;
@@ -12,20 +12,28 @@ import io.varve.kafka.cluster.DescribeTopicPartitions;
 import io.varve.kafka.cluster.ElectLeaders;
 import io.varve.kafka.cluster.FindCoordinator;
 import io.varve.kafka.cluster.Metadata;
-import io.varve.kafka.cluster.Reassignments;
-import io.varve.kafka.groups.GroupLists;
-import io.varve.kafka.groups.Members;
-import io.varve.kafka.groups.Positions;
-import io.varve.kafka.port.KafkaNode;
+import io.varve.kafka.cluster.PartitionReassignments;
+import io.varve.kafka.groups.ConsumerGroupDescribe;
+import io.varve.kafka.groups.ConsumerGroupHeartbeat;
+import io.varve.kafka.groups.DeleteGroups;
+import io.varve.kafka.groups.DescribeGroups;
+import io.varve.kafka.groups.Heartbeat;
+import io.varve.kafka.groups.JoinGroup;
+import io.varve.kafka.groups.LeaveGroup;
+import io.varve.kafka.groups.ListGroups;
+import io.varve.kafka.groups.OffsetCommit;
+import io.varve.kafka.groups.OffsetDelete;
+import io.varve.kafka.groups.OffsetFetch;
+import io.varve.kafka.groups.SyncGroup;
 import io.varve.kafka.records.DescribeProducers;
 import io.varve.kafka.records.Fetch;
 import io.varve.kafka.records.InitProducerId;
 import io.varve.kafka.records.ListOffsets;
 import io.varve.kafka.records.OffsetForLeaderEpoch;
 import io.varve.kafka.records.Produce;
-import io.varve.kafka.security.Acls;
+import io.varve.kafka.security.AclRequests;
 import io.varve.kafka.security.ClientQuotas;
-import io.varve.kafka.security.ScramUsers;
+import io.varve.kafka.security.UserScramCredentials;
 import io.varve.kafka.topics.AlterConfigs;
 import io.varve.kafka.topics.CreatePartitions;
 import io.varve.kafka.topics.CreateTopics;
@@ -67,70 +75,86 @@ public final class KafkaListener implements ClientListener {
             ListenerSocket socket,
             EventLoops loops,
             int maxBatchBytes,
-            KafkaNode node,
-            AutoTopicCreator creator,
+            Broker broker,
             CallObserver traffic)
             throws IOException {
-        Apis apis = apis(node, policy.name(), creator);
+        Apis apis = apis(broker, policy.name());
         int frameBytesMax = (int)
                 Math.min(Integer.MAX_VALUE, Math.max(FRAME_BYTES_MIN, (long) maxBatchBytes * BATCHES_PER_REQUEST));
         return new KafkaListener(FrameServer.start(
                 loops,
                 socket,
                 new FrameLimits(frameBytesMax, Math.max(PARTIAL_BYTES_MAX, frameBytesMax), FRAME_TIMEOUT),
-                connection ->
-                        new KafkaConnection(connection, apis, policy, node.authentication(), node.data(), traffic)));
+                connection -> new KafkaConnection(
+                        connection, apis, policy, broker.authentication(), broker.data(), traffic)));
     }
 
     /** Every key that works in all of its versions; `docs/kafka.md` tells people. */
-    private static Apis apis(KafkaNode node, String listener, AutoTopicCreator creator) {
+    private static Apis apis(Broker broker, String listener) {
         Apis apis = new Apis();
-        new Members(node).serve(apis);
-        new Positions(node).serve(apis);
-        new GroupLists(node).serve(apis);
-        administration(apis, node, listener);
+        groups(apis, broker);
+        administration(apis, broker);
         KafkaConnection.serveLogin(apis);
         return apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis))
-                .serve(ApiKeys.METADATA, 0, 13, new Metadata(node, listener, creator))
+                .serve(ApiKeys.METADATA, 0, 13, new Metadata(broker))
                 // Older versions are told, and refused: one client sends everything uncompressed otherwise.
-                .serve(ApiKeys.PRODUCE, 0, 13, new Produce(node.data().producerIds(), node.image(), listener))
-                .serve(ApiKeys.FETCH, 4, 17, new Fetch(node.image(), listener))
-                .serve(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsets(node.data().queries()))
+                .serve(ApiKeys.PRODUCE, 0, 13, new Produce(broker.data().producerIds(), broker.image(), listener))
+                .serve(ApiKeys.FETCH, 4, 17, new Fetch(broker.image(), listener))
+                .serve(
+                        ApiKeys.LIST_OFFSETS,
+                        1,
+                        11,
+                        new ListOffsets(broker.data().queries()))
                 .serve(
                         ApiKeys.OFFSET_FOR_LEADER_EPOCH,
                         2,
                         4,
-                        new OffsetForLeaderEpoch(node.data().queries()))
+                        new OffsetForLeaderEpoch(broker.data().queries()))
                 .serve(
                         ApiKeys.DESCRIBE_PRODUCERS,
                         0,
                         0,
-                        new DescribeProducers(node.data().queries()))
+                        new DescribeProducers(broker.data().queries()))
                 .serve(
                         ApiKeys.INIT_PRODUCER_ID,
                         0,
                         5,
-                        new InitProducerId(node.data().producerIds()))
-                .serve(ApiKeys.FIND_COORDINATOR, 0, 6, new FindCoordinator(node, listener));
+                        new InitProducerId(broker.data().producerIds()))
+                .serve(ApiKeys.FIND_COORDINATOR, 0, 6, new FindCoordinator(broker));
     }
 
-    private static void administration(Apis apis, KafkaNode node, String listener) {
-        new AlterConfigs(node).serve(apis);
-        new Reassignments(node).serve(apis);
-        new Acls(node).serve(apis);
-        new ScramUsers(node).serve(apis);
-        new ClientQuotas(node).serve(apis);
-        apis.serve(ApiKeys.CREATE_TOPICS, 2, 7, new CreateTopics(node))
-                .serve(ApiKeys.DELETE_TOPICS, 1, 6, new DeleteTopics(node))
-                .serve(ApiKeys.CREATE_PARTITIONS, 0, 3, new CreatePartitions(node))
-                .serve(ApiKeys.DELETE_RECORDS, 0, 2, new DeleteRecords(node))
-                .serve(ApiKeys.DESCRIBE_CONFIGS, 1, 4, new DescribeConfigs(node))
-                .serve(ApiKeys.LIST_CONFIG_RESOURCES, 0, 1, new ListConfigResources(node))
-                .serve(ApiKeys.DESCRIBE_CLUSTER, 0, 2, new DescribeCluster(node, listener))
-                .serve(ApiKeys.DESCRIBE_TOPIC_PARTITIONS, 0, 0, new DescribeTopicPartitions(node, listener))
-                .serve(ApiKeys.DESCRIBE_LOG_DIRS, 1, 5, new DescribeLogDirs(node))
-                .serve(ApiKeys.DESCRIBE_QUORUM, 0, 2, new DescribeQuorum(node))
-                .serve(ApiKeys.ELECT_LEADERS, 0, 2, new ElectLeaders(node));
+    private static void groups(Apis apis, Broker broker) {
+        apis.serve(ApiKeys.JOIN_GROUP, 0, 9, new JoinGroup(broker))
+                .serve(ApiKeys.SYNC_GROUP, 0, 5, new SyncGroup(broker))
+                .serve(ApiKeys.HEARTBEAT, 0, 4, new Heartbeat(broker))
+                .serve(ApiKeys.LEAVE_GROUP, 0, 5, new LeaveGroup(broker))
+                .serve(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 0, 1, new ConsumerGroupHeartbeat(broker))
+                .serve(ApiKeys.OFFSET_COMMIT, 2, 10, new OffsetCommit(broker))
+                .serve(ApiKeys.OFFSET_FETCH, 1, 10, new OffsetFetch(broker))
+                .serve(ApiKeys.OFFSET_DELETE, 0, 0, new OffsetDelete(broker))
+                .serve(ApiKeys.LIST_GROUPS, 0, 5, new ListGroups(broker))
+                .serve(ApiKeys.DESCRIBE_GROUPS, 0, 6, new DescribeGroups(broker))
+                .serve(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, new ConsumerGroupDescribe(broker))
+                .serve(ApiKeys.DELETE_GROUPS, 0, 2, new DeleteGroups(broker));
+    }
+
+    private static void administration(Apis apis, Broker broker) {
+        new AlterConfigs(broker).serve(apis);
+        new PartitionReassignments(broker).serve(apis);
+        new AclRequests(broker).serve(apis);
+        new UserScramCredentials(broker).serve(apis);
+        new ClientQuotas(broker).serve(apis);
+        apis.serve(ApiKeys.CREATE_TOPICS, 2, 7, new CreateTopics(broker))
+                .serve(ApiKeys.DELETE_TOPICS, 1, 6, new DeleteTopics(broker))
+                .serve(ApiKeys.CREATE_PARTITIONS, 0, 3, new CreatePartitions(broker))
+                .serve(ApiKeys.DELETE_RECORDS, 0, 2, new DeleteRecords(broker))
+                .serve(ApiKeys.DESCRIBE_CONFIGS, 1, 4, new DescribeConfigs(broker))
+                .serve(ApiKeys.LIST_CONFIG_RESOURCES, 0, 1, new ListConfigResources(broker))
+                .serve(ApiKeys.DESCRIBE_CLUSTER, 0, 2, new DescribeCluster(broker))
+                .serve(ApiKeys.DESCRIBE_TOPIC_PARTITIONS, 0, 0, new DescribeTopicPartitions(broker))
+                .serve(ApiKeys.DESCRIBE_LOG_DIRS, 1, 5, new DescribeLogDirs(broker))
+                .serve(ApiKeys.DESCRIBE_QUORUM, 0, 2, new DescribeQuorum(broker))
+                .serve(ApiKeys.ELECT_LEADERS, 0, 2, new ElectLeaders(broker));
     }
 
     @Override

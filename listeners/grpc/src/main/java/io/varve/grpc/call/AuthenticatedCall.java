@@ -8,31 +8,31 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall.Listener;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.varve.grpc.call.MethodAuthorizations.Need;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
+import io.varve.proto.v1.Scope;
 import io.varve.transport.ProduceBatch;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * A call of somebody who was let in. It ends behind its handler's back when a request asks for too much, when the login is void, or when
- * the handler throws: from then on what the handler sends is dropped, and it hears that the call was cancelled. <i>Thread-safe.</i>
+ * The call of an authenticated client. It is aborted when the login becomes invalid or when the handler throws. From then on, the
+ * handler's messages are dropped, and the handler sees a cancellation. <i>Thread-safe.</i>
  */
 final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
     private final ObservedCall<Q, A> observed;
-    private final Need need;
+    private final boolean needsPermission;
     private final CallContext context;
     private final LongAdder unchecked;
     private boolean closed; // guarded by this
     private volatile boolean aborted;
 
-    AuthenticatedCall(ObservedCall<Q, A> observed, Need need, CallContext context, LongAdder unchecked) {
+    AuthenticatedCall(ObservedCall<Q, A> observed, Scope scope, CallContext context, LongAdder unchecked) {
         super(observed);
         this.observed = observed;
-        this.need = need;
+        this.needsPermission = scope == Scope.SCOPE_UNSPECIFIED || scope == Scope.SCOPE_EACH;
         this.context = context;
         this.unchecked = unchecked;
     }
@@ -66,7 +66,7 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
     @Override
     public synchronized void sendMessage(A message) {
-        if (!closed && need.isLeftToHandler() && !context.isTaken()) {
+        if (!closed && needsPermission && !context.isTaken()) {
             unchecked.increment();
             abort(Replies.status(new IllegalStateException(
                     getMethodDescriptor().getFullMethodName() + " answers without a look at who asks")));
@@ -98,10 +98,7 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         public void onMessage(Q message) {
             observed.received(message);
             if (!aborted) {
-                run(() -> {
-                    need.checkRequest(message, context.peek());
-                    super.onMessage(message);
-                });
+                run(() -> super.onMessage(message));
             } else if (message instanceof ProduceBatch batch) {
                 batch.release();
             }

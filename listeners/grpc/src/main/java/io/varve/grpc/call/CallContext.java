@@ -6,12 +6,12 @@ import io.varve.broker.security.Caller;
 
 /** Carries the {@link Caller} from the interceptor to the service that handles the call. <i>Thread-safe.</i> */
 public final class CallContext {
-    public static final Context.Key<CallContext> KEY = Context.key("varve-caller");
+    static final Context.Key<CallContext> KEY = Context.key("varve-caller");
 
     private final Caller caller;
     private volatile boolean isTaken; // volatile: a service may respond on another thread
 
-    public CallContext(Caller caller) {
+    CallContext(Caller caller) {
         this.caller = caller;
     }
 

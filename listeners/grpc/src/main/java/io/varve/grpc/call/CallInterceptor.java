@@ -6,12 +6,14 @@ import io.grpc.Contexts;
 import io.grpc.Deadline;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCall.Listener;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
 import io.varve.broker.listener.CallObserver;
@@ -19,20 +21,23 @@ import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.Origin;
-import io.varve.grpc.call.MethodAuthorizations.Need;
+import io.varve.broker.security.RequestAuthorization;
+import io.varve.proto.v1.Scope;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Every public call passes here: it is found out who calls, the call gets its {@link CallContext}, is checked against what its method
- * declares, and an exception that escapes its handler becomes an error with an id that is in the log. <i>Thread-safe.</i>
+ * Authenticates every public call and gives it its {@link CallContext}. The broker authorizes the call. An exception that escapes a
+ * handler becomes an error with an id that is also in the log. <i>Thread-safe.</i>
  */
 public final class CallInterceptor implements ServerInterceptor {
 
@@ -45,7 +50,7 @@ public final class CallInterceptor implements ServerInterceptor {
     private final ListenerPolicy listener;
     private final Authentication authentication;
     private final LongAdder unchecked;
-    private final MethodAuthorizations authorizations;
+    private final Map<String, Scope> scopes = new HashMap<>(); // by full method name
     private final CallObserver observer;
 
     /** Throws IllegalStateException if a method of these services declares no authorization. */
@@ -59,16 +64,32 @@ public final class CallInterceptor implements ServerInterceptor {
         this.listener = listener;
         this.authentication = authentication;
         this.unchecked = unchecked;
-        this.authorizations = new MethodAuthorizations(services.stream()
-                .map(ServerServiceDefinition::getServiceDescriptor)
-                .toList());
+        services.stream()
+                .flatMap(service -> service.getServiceDescriptor().getMethods().stream())
+                .forEach(method -> scopes.put(method.getFullMethodName(), declaredScope(method)));
+    }
+
+    private static Scope declaredScope(MethodDescriptor<?, ?> method) {
+        if (method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema) {
+            return RequestAuthorization.of(schema.getMethodDescriptor().getInputType())
+                    .scope();
+        }
+        throw new IllegalStateException("method " + method.getFullMethodName() + " declares no authorization");
+    }
+
+    /** gRPC's health service is open to all, and its reflection needs only a login. Returns null for an unknown method. */
+    private @Nullable Scope scopeOf(String method) {
+        if (method.startsWith("grpc.")) {
+            return method.startsWith("grpc.health.") ? Scope.SCOPE_OPEN : Scope.SCOPE_KNOWN;
+        }
+        return scopes.get(method);
     }
 
     @Override
     public <ReqT, RespT> Listener<ReqT> interceptCall(
             ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
-        Optional<Need> need = authorizations.of(call.getMethodDescriptor().getFullMethodName());
-        if (need.isEmpty()) {
+        Scope scope = scopeOf(call.getMethodDescriptor().getFullMethodName());
+        if (scope == null) {
             call.close(Status.UNIMPLEMENTED.withDescription("no method of this name"), new Metadata());
             return new Listener<>() {};
         }
@@ -76,7 +97,7 @@ public final class CallInterceptor implements ServerInterceptor {
         boolean isLocal = from.isLoopbackAddress()
                 || (call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR) instanceof InetSocketAddress here
                         && from.equals(here.getAddress()));
-        CompletableFuture<Caller> principal = need.get().isOpen()
+        CompletableFuture<Caller> principal = scope == Scope.SCOPE_OPEN
                 ? CompletableFuture.completedFuture(authentication.anonymous(origin(call)))
                 : authentication.byHeader(
                         headers.get(AUTHORIZATION),
@@ -87,12 +108,12 @@ public final class CallInterceptor implements ServerInterceptor {
                                 listener.requiresLogin()));
         Context context = Context.current();
         if (principal.isDone()) {
-            return begin(call, headers, next, context, need.get(), principal);
+            return begin(call, headers, next, context, scope, principal);
         }
         // Streams live on the event loop that they have come in on.
         EventExecutor loop = ThreadExecutorMap.currentExecutor();
         DeferredListener<ReqT> late = new DeferredListener<>();
-        Runnable start = () -> late.begin(() -> begin(call, headers, next, context, need.get(), principal));
+        Runnable start = () -> late.begin(() -> begin(call, headers, next, context, scope, principal));
         var unused = loop == null
                 ? principal.whenComplete((who, failure) -> start.run())
                 : principal.whenCompleteAsync((who, failure) -> start.run(), loop);
@@ -105,13 +126,13 @@ public final class CallInterceptor implements ServerInterceptor {
             Metadata headers,
             ServerCallHandler<ReqT, RespT> next,
             Context context,
-            Need need,
+            Scope scope,
             CompletableFuture<Caller> principal) {
-        Caller rights;
+        Caller caller;
         Runnable uncount;
         try {
             Deadline deadline = context.getDeadline();
-            rights = principal
+            caller = principal
                     .join()
                     .during(
                             String.valueOf(call.getMethodDescriptor().getBareMethodName()),
@@ -119,15 +140,15 @@ public final class CallInterceptor implements ServerInterceptor {
                             deadline == null
                                     ? Caller.DEFAULT_TIMEOUT
                                     : Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS)));
-            need.checkCall(rights);
-            uncount = rights.openCall();
+
+            uncount = caller.openCall();
         } catch (RuntimeException refusal) {
             Replies.close(call, Replies.status(refusal));
             return new Listener<>() {};
         }
-        CallContext request = new CallContext(rights);
+        CallContext request = new CallContext(caller);
         AuthenticatedCall<ReqT, RespT> admitted =
-                new AuthenticatedCall<>(new ObservedCall<>(call, observer), need, request, unchecked);
+                new AuthenticatedCall<>(new ObservedCall<>(call, observer), scope, request, unchecked);
         // The context ends with the call, however that ends.
         Runnable unwatch = admitted.watch();
         context.addListener(

@@ -8,11 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/**
- * The nodes that a client can go to: those that live and have the listener that it came in on. *Immutable.*
- *
- * @param byId with their addresses
- */
+/** The nodes that a client can reach, with their endpoints: those that are alive and have the client's listener. <i>Immutable.</i> */
 record Brokers(Map<Integer, Endpoint> byId) {
     static Brokers of(MetadataImage image, String listener) {
         Map<Integer, Endpoint> byId = new TreeMap<>();

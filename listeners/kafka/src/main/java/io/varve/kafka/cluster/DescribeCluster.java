@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.cluster;
 
-import io.varve.kafka.port.KafkaNode;
+import io.varve.broker.Broker;
 import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
@@ -13,20 +13,11 @@ import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The nodes, with those that do not take part if they are asked for. */
-public final class DescribeCluster implements Handler<DescribeClusterRequestData> {
-    private static final byte BROKERS =
-            1; // there are no addresses of controllers: every node passes on what is for them
+/** Lists the nodes, including the fenced ones if the client asks for them. */
+public record DescribeCluster(Broker broker) implements Handler<DescribeClusterRequestData> {
+    private static final byte BROKERS = 1; // Controllers have no endpoints, because every node forwards to them.
 
     private static final byte CONTROLLERS = 2;
-
-    private final KafkaNode node;
-    private final String listener;
-
-    public DescribeCluster(KafkaNode node, String listener) {
-        this.node = node;
-        this.listener = listener;
-    }
 
     @Override
     public void handle(Call call, DescribeClusterRequestData request) {
@@ -38,20 +29,20 @@ public final class DescribeCluster implements Handler<DescribeClusterRequestData
             throw Errors.MISMATCHED_ENDPOINT_TYPE.exception(
                     "this is a node for clients, not one for controllers alone");
         }
-        MetadataImage image = node.image().get();
+        MetadataImage image = broker.image().get();
         DescribeClusterResponseData answer = new DescribeClusterResponseData()
-                .setClusterId(Ids.kafka(node.clusterId()).toString())
-                .setControllerId(node.id());
-        for (BrokerImage broker : image.brokers().values()) {
-            if (!broker.fenced() || request.includeFencedBrokers()) {
-                broker.endpoint(listener)
+                .setClusterId(Ids.kafka(broker.node().clusterId()).toString())
+                .setControllerId(broker.node().id());
+        for (BrokerImage node : image.brokers().values()) {
+            if (!node.fenced() || request.includeFencedBrokers()) {
+                node.endpoint(call.caller().origin().listener())
                         .ifPresent(endpoint -> answer.brokers()
                                 .add(new DescribeClusterBroker()
-                                        .setBrokerId(broker.id())
+                                        .setBrokerId(node.id())
                                         .setHost(endpoint.host())
                                         .setPort(endpoint.port())
-                                        .setRack(broker.rack().isEmpty() ? null : broker.rack())
-                                        .setIsFenced(broker.fenced())));
+                                        .setRack(node.rack().isEmpty() ? null : node.rack())
+                                        .setIsFenced(node.fenced())));
             }
         }
         if (request.includeClusterAuthorizedOperations()) {

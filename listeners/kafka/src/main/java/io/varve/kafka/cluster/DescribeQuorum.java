@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.cluster;
 
-import io.varve.kafka.port.KafkaNode;
+import io.varve.broker.Broker;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
@@ -23,48 +23,44 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData.TopicData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeQuorumRequest;
 
-/** Who keeps the metadata, as if it were a partition with one leader: clients know it so. */
-public final class DescribeQuorum implements Handler<DescribeQuorumRequestData> {
+/** Describes the metadata quorum as one partition with a leader, which is how Kafka's clients know it. */
+public record DescribeQuorum(Broker broker) implements Handler<DescribeQuorumRequestData> {
     private static final short WITH_NODES = 2; // from this version on
     private static final long UNKNOWN = -1;
     private static final String LISTENER = "CONTROLLER";
 
-    private final KafkaNode node;
-
-    public DescribeQuorum(KafkaNode node) {
-        this.node = node;
-    }
-
     @Override
     public void handle(Call call, DescribeQuorumRequestData request) {
+        var describe = broker.admin().cluster().quorumDescription(call.caller());
         if (request.topics().stream().anyMatch(topic -> !topic.topicName().equals(Topic.CLUSTER_METADATA_TOPIC_NAME))) {
             call.answer(
                     DescribeQuorumRequest.getPartitionLevelErrorResponse(request, Errors.UNKNOWN_TOPIC_OR_PARTITION));
             return;
         }
-        call.answer(node.administration().quorum().thenApply(quorum -> {
-            if (quorum.hasError() || quorum.getLeader() == 0) {
-                // No code that clients try again: a person wants to know now.
-                return new DescribeQuorumResponseData()
-                        .setErrorCode(Errors.BROKER_NOT_AVAILABLE.code())
-                        .setErrorMessage(
-                                quorum.hasError()
-                                        ? Codes.sentence(quorum.getError())
-                                        : "the metadata quorum has no leader: fewer than a majority of its voters answer");
-            }
-            boolean withNodes = call.version() >= WITH_NODES;
-            DescribeQuorumResponseData answer = new DescribeQuorumResponseData()
-                    .setErrorMessage(null)
-                    .setTopics(List.of(new TopicData()
-                            .setTopicName(Topic.CLUSTER_METADATA_TOPIC_NAME)
-                            .setPartitions(List.of(partition(quorum, withNodes)))));
-            if (withNodes) {
-                quorum.getMembersList().stream()
-                        .filter(member -> !member.getAddress().isEmpty())
-                        .forEach(member -> answer.nodes().add(address(member)));
-            }
-            return answer;
-        }));
+        call.answer(describe.submit(io.varve.proto.v1.DescribeQuorumRequest.getDefaultInstance())
+                .thenApply(quorum -> {
+                    if (quorum.hasError() || quorum.getLeader() == 0) {
+                        // Clients do not retry this code, so the operator learns of the problem at once.
+                        return new DescribeQuorumResponseData()
+                                .setErrorCode(Errors.BROKER_NOT_AVAILABLE.code())
+                                .setErrorMessage(
+                                        quorum.hasError()
+                                                ? Codes.sentence(quorum.getError())
+                                                : "the metadata quorum has no leader: fewer than a majority of its voters answer");
+                    }
+                    boolean withNodes = call.version() >= WITH_NODES;
+                    DescribeQuorumResponseData answer = new DescribeQuorumResponseData()
+                            .setErrorMessage(null)
+                            .setTopics(List.of(new TopicData()
+                                    .setTopicName(Topic.CLUSTER_METADATA_TOPIC_NAME)
+                                    .setPartitions(List.of(partition(quorum, withNodes)))));
+                    if (withNodes) {
+                        quorum.getMembersList().stream()
+                                .filter(member -> !member.getAddress().isEmpty())
+                                .forEach(member -> answer.nodes().add(address(member)));
+                    }
+                    return answer;
+                }));
     }
 
     private PartitionData partition(DescribeQuorumResponse quorum, boolean withDirectories) {
@@ -78,7 +74,7 @@ public final class DescribeQuorum implements Handler<DescribeQuorumRequestData> 
     }
 
     private List<ReplicaState> members(DescribeQuorumResponse quorum, boolean observers, boolean withDirectories) {
-        MetadataImage image = node.image().get();
+        MetadataImage image = broker.image().get();
         long now = System.currentTimeMillis();
         return quorum.getMembersList().stream()
                 .filter(member -> observers == (member.getRole() == QuorumRole.QUORUM_ROLE_OBSERVER))
@@ -86,8 +82,8 @@ public final class DescribeQuorum implements Handler<DescribeQuorumRequestData> 
                     ReplicaState state = state(member, now);
                     if (withDirectories) {
                         image.broker(member.getNodeId())
-                                .ifPresent(broker -> state.setReplicaDirectoryId(
-                                        Ids.kafka(broker.identity().directoryId())));
+                                .ifPresent(node -> state.setReplicaDirectoryId(
+                                        Ids.kafka(node.identity().directoryId())));
                     }
                     return state;
                 })

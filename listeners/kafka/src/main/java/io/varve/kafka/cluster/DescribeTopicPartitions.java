@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.cluster;
 
-import io.varve.kafka.port.KafkaNode;
+import io.varve.broker.Broker;
+import io.varve.broker.admin.MetadataQueries;
 import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
@@ -11,8 +12,6 @@ import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.Resource;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -25,23 +24,15 @@ import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.Descr
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Partitions with all that the metadata has of them, by pages. */
-public final class DescribeTopicPartitions implements Handler<DescribeTopicPartitionsRequestData> {
+/** Describes partitions with all their metadata, page by page. */
+public record DescribeTopicPartitions(Broker broker) implements Handler<DescribeTopicPartitionsRequestData> {
     private static final int PAGE_MAX = 2000;
-    private static final int NOBODY = -1;
-
-    private final KafkaNode node;
-    private final String listener;
-
-    public DescribeTopicPartitions(KafkaNode node, String listener) {
-        this.node = node;
-        this.listener = listener;
-    }
+    private static final int NO_LEADER = -1;
 
     @Override
     public void handle(Call call, DescribeTopicPartitionsRequestData request) {
-        MetadataImage image = node.image().get();
-        Brokers brokers = Brokers.of(image, listener);
+        MetadataImage image = broker.image().get();
+        Brokers brokers = Brokers.of(image, call.caller().origin().listener());
         DescribeTopicPartitionsResponseData answer = new DescribeTopicPartitionsResponseData();
         DescribeTopicPartitionsRequestData.Cursor from = request.cursor();
         if (from != null && from.partitionIndex() < 0) {
@@ -58,7 +49,7 @@ public final class DescribeTopicPartitions implements Handler<DescribeTopicParti
                 answer.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(first));
                 break;
             }
-            if (!call.caller().may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name)) {
+            if (!MetadataQueries.mayDescribe(call.caller(), name)) {
                 answer.topics()
                         .add(new DescribeTopicPartitionsResponseTopic()
                                 .setName(name)
@@ -84,14 +75,13 @@ public final class DescribeTopicPartitions implements Handler<DescribeTopicParti
         call.answer(answer);
     }
 
-    /** In order: a page begins where the one before ended. */
+    /** The names are sorted, so that a page can begin where the previous one ended. */
     private static Collection<String> names(
             Call call, MetadataImage image, DescribeTopicPartitionsRequestData request) {
         Collection<String> names = new TreeSet<>();
         if (request.topics().isEmpty()) {
-            image.topics().all().stream()
+            MetadataQueries.visibleTopics(call.caller(), image)
                     .map(TopicImage::name)
-                    .filter(name -> call.caller().sees(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name))
                     .forEach(names::add);
         }
         request.topics().stream().map(TopicRequest::name).forEach(names::add);
@@ -120,7 +110,7 @@ public final class DescribeTopicPartitions implements Handler<DescribeTopicParti
         return new DescribeTopicPartitionsResponsePartition()
                 .setErrorCode((led ? Errors.NONE : Errors.LEADER_NOT_AVAILABLE).code())
                 .setPartitionIndex(partition.partition())
-                .setLeaderId(led ? partition.leader() : NOBODY)
+                .setLeaderId(led ? partition.leader() : NO_LEADER)
                 .setLeaderEpoch(partition.leaderEpoch())
                 .setReplicaNodes(partition.replicas())
                 .setIsrNodes(partition.isr())

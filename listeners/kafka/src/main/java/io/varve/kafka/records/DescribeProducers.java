@@ -2,7 +2,7 @@
 package io.varve.kafka.records;
 
 import io.varve.broker.data.PartitionQueries;
-import io.varve.broker.peer.Scatter;
+import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
@@ -43,7 +43,7 @@ public final class DescribeProducers implements Handler<DescribeProducersRequest
                                         .toList())));
             });
         });
-        call.answer(Scatter.all(parts).thenApply(done -> response));
+        call.answer(Futures.all(parts).thenApply(done -> response));
     }
 
     /** The fields of transactions stay empty. */

@@ -3,7 +3,7 @@ package io.varve.kafka.records;
 
 import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.data.PartitionQueries.Position;
-import io.varve.broker.peer.Scatter;
+import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
@@ -50,7 +50,7 @@ public final class ListOffsets implements Handler<ListOffsetsRequestData> {
                 }
             });
         });
-        call.answer(Scatter.all(parts).thenApply(done -> response));
+        call.answer(Futures.all(parts).thenApply(done -> response));
     }
 
     private CompletableFuture<OffsetAnswer.Found> find(Call call, String topic, ListOffsetsPartition asked) {

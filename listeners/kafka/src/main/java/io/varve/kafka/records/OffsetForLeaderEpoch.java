@@ -2,7 +2,7 @@
 package io.varve.kafka.records;
 
 import io.varve.broker.data.PartitionQueries;
-import io.varve.broker.peer.Scatter;
+import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
@@ -39,6 +39,6 @@ public final class OffsetForLeaderEpoch implements Handler<OffsetForLeaderEpochR
                                 : result.setLeaderEpoch(end.leaderEpoch()).setEndOffset(end.endOffset())));
             });
         });
-        call.answer(Scatter.all(parts).thenApply(done -> response));
+        call.answer(Futures.all(parts).thenApply(done -> response));
     }
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.security;
 
-import io.varve.kafka.port.KafkaNode;
+import io.varve.broker.Broker;
+import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
@@ -27,17 +28,11 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.requests.DescribeClientQuotasRequest;
 import org.jspecify.annotations.Nullable;
 
-/** Byte rates of users, and of the default user. *Thread-safe.* */
-public final class ClientQuotas {
+/** DescribeClientQuotas and AlterClientQuotas, for the byte rates of users and of the default user. */
+public record ClientQuotas(Broker broker) {
 
     private static final String PRODUCE = "producer_byte_rate";
     private static final String CONSUME = "consumer_byte_rate";
-
-    private final KafkaNode node;
-
-    public ClientQuotas(KafkaNode node) {
-        this.node = node;
-    }
 
     public void serve(Apis apis) {
         apis.serve(ApiKeys.DESCRIBE_CLIENT_QUOTAS, 0, 1, this::describe)
@@ -46,7 +41,7 @@ public final class ClientQuotas {
 
     private void describe(Call call, DescribeClientQuotasRequestData request) {
         List<DescribeClientQuotasResponseData.EntryData> entries = new ArrayList<>();
-        node.image().get().security().quotas().forEach((principal, quota) -> {
+        broker.admin().security().quotas(call.caller()).forEach((principal, quota) -> {
             String user = principal.equals(Quota.EVERYBODY) ? null : principal.substring(Asker.USER.length());
             if (!(request.strict() && request.components().isEmpty())
                     && request.components().stream().allMatch(wanted -> matches(wanted, user))) {
@@ -72,18 +67,16 @@ public final class ClientQuotas {
     }
 
     private void alter(Call call, AlterClientQuotasRequestData request) {
+        var changes = broker.admin().security().quotaChanges(call.caller());
         var results = request.entries().stream()
                 .map(entry -> CompletableFuture.completedFuture(entry)
                         .thenApply(ClientQuotas::command)
                         .thenCompose(command -> request.validateOnly()
-                                ? CompletableFuture.<Void>completedFuture(null)
-                                : node.administration().by(call.caller()).changeSecurity(command))
+                                ? CompletableFuture.completedFuture(command)
+                                : changes.submit(command))
                         .handle((done, failure) -> result(entry, failure)))
                 .toList();
-        call.answer(CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> new AlterClientQuotasResponseData()
-                        .setEntries(
-                                results.stream().map(CompletableFuture::join).toList())));
+        call.answer(Futures.all(results).thenApply(done -> new AlterClientQuotasResponseData().setEntries(done)));
     }
 
     private static SetQuota command(AlterClientQuotasRequestData.EntryData entry) {

@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.topics;
 
-import io.varve.kafka.port.KafkaNode;
+import io.varve.broker.Broker;
+import io.varve.broker.admin.ConfigAdmin;
+import io.varve.broker.error.BrokerException;
 import io.varve.kafka.wire.Apis;
-import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.TopicImage;
-import io.varve.proto.v1.AlterTopicConfigsRequest;
-import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.TopicConfigChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.common.config.ConfigResource;
@@ -28,18 +29,12 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Changes configs of topics, by both requests that Kafka has for it. */
-public final class AlterConfigs {
+/** AlterConfigs and IncrementalAlterConfigs. Only the configs of topics can be changed. */
+public record AlterConfigs(Broker broker) {
     private static final Set<String> MOVE_LIMITS = Set.of(
             "leader.replication.throttled.rate",
             "follower.replication.throttled.rate",
             "replica.alter.log.dirs.io.max.bytes.per.second");
-
-    private final KafkaNode node;
-
-    public AlterConfigs(KafkaNode node) {
-        this.node = node;
-    }
 
     public void serve(Apis apis) {
         apis.serve(ApiKeys.ALTER_CONFIGS, 0, 2, this::replace)
@@ -47,8 +42,8 @@ public final class AlterConfigs {
     }
 
     /**
-     * @param clearsThrottle whether it only ends what nothing here ever begins: limits for moves, which end with them
-     * @param change what the topic's present configs make of the request; throws what the client is told
+     * @param clearsThrottle whether it only removes a node's replication throttles, which do not exist here
+     * @param change decodes the request against the topic's current configs
      */
     private record Wanted(
             byte type, String name, boolean clearsThrottle, Function<TopicImage, TopicConfigChange> change) {
@@ -66,7 +61,7 @@ public final class AlterConfigs {
                         one.resourceType(),
                         one.resourceName(),
                         false,
-                        topic -> ConfigChanges.replace(dialect(), topic, List.copyOf(one.configs()))))
+                        topic -> ConfigChangeDecoder.replace(dialect(), topic, List.copyOf(one.configs()))))
                 .toList();
         call.answer(alter(call, wanted, request.validateOnly())
                 .thenApply(results -> new AlterConfigsResponseData()
@@ -85,7 +80,7 @@ public final class AlterConfigs {
                         one.resourceType(),
                         one.resourceName(),
                         clearsThrottle(one),
-                        topic -> ConfigChanges.change(dialect(), topic, List.copyOf(one.configs()))))
+                        topic -> ConfigChangeDecoder.change(dialect(), topic, List.copyOf(one.configs()))))
                 .toList();
         call.answer(alter(call, wanted, request.validateOnly())
                 .thenApply(results -> new IncrementalAlterConfigsResponseData()
@@ -99,10 +94,10 @@ public final class AlterConfigs {
     }
 
     private ConfigDialect dialect() {
-        return new ConfigDialect(node.image().get().featureLevel());
+        return new ConfigDialect(broker.image().get().featureLevel());
     }
 
-    /** As Kafka's tool for moving replicas does when they have arrived. */
+    /** Kafka's reassignment tool sends this when a reassignment has finished. */
     private static boolean clearsThrottle(IncrementalAlterConfigsRequestData.AlterConfigsResource one) {
         return one.resourceType() == ConfigResource.Type.BROKER.id()
                 && !one.configs().isEmpty()
@@ -113,48 +108,41 @@ public final class AlterConfigs {
 
     private CompletableFuture<List<Result>> alter(Call call, List<Wanted> wanted, boolean validateOnly) {
         List<Result> results = new ArrayList<>();
-        AlterTopicConfigsRequest.Builder changes =
-                AlterTopicConfigsRequest.newBuilder().setValidateOnly(validateOnly);
-        Set<String> twice = Named.twice(wanted.stream().map(Wanted::key));
+        ConfigAdmin configs = broker.admin().configs();
+        var batch = configs.alterEach(call.caller(), validateOnly);
+        Set<String> twice = DuplicateNames.of(wanted.stream().map(Wanted::key));
         for (Wanted one : wanted) {
             try {
-                Errors denied =
-                        AuthorizedOperations.toConfigs(call, Operation.OPERATION_ALTER_CONFIGS, one.type(), one.name());
-                if (denied != Errors.NONE) {
-                    throw denied.exception();
+                Resource resource = DescribeConfigs.aclResource(one.type());
+                Consumer<TopicConfigChange> changes = change -> {}; // Other resources never get as far as a change.
+                if (resource == Resource.RESOURCE_TOPIC) {
+                    changes = batch.forTopic(one.name());
+                } else {
+                    configs.authorizeAlter(call.caller(), resource, one.name());
                 }
                 if (twice.contains(one.key())) {
                     throw Errors.INVALID_REQUEST.exception("resource " + one.name() + " is named twice");
                 }
-                if (one.clearsThrottle()) {
-                    results.add(new Result(one.type(), one.name(), Errors.NONE, null));
-                    continue;
-                }
-                TopicConfigChange change = one.change().apply(topic(one));
+                TopicConfigChange change = one.clearsThrottle()
+                        ? TopicConfigChange.getDefaultInstance()
+                        : one.change().apply(topic(one));
                 if (change.getSetCount() + change.getUnsetCount() > 0) {
-                    changes.addChanges(change);
-                } else { // nothing that is stored changes
+                    changes.accept(change);
+                } else {
                     results.add(new Result(one.type(), one.name(), Errors.NONE, null));
                 }
-            } catch (ApiException e) {
-                results.add(new Result(one.type(), one.name(), Errors.forException(e), e.getMessage()));
+            } catch (ApiException | BrokerException e) {
+                results.add(new Result(one.type(), one.name(), Codes.error(e), Codes.sentence(e)));
             }
         }
-        if (changes.getChangesCount() == 0) {
-            return CompletableFuture.completedFuture(results);
-        }
-        return node.administration()
-                .by(call.caller())
-                .alterConfigs(changes.build())
-                .thenApply(done -> {
-                    done.getResultsList()
-                            .forEach(result -> results.add(new Result(
-                                    ConfigResource.Type.TOPIC.id(),
-                                    result.getTopic(),
-                                    result.hasError() ? Codes.of(result.getError()) : Errors.NONE,
-                                    result.hasError() ? Codes.sentence(result.getError()) : null)));
-                    return results;
-                });
+        return batch.submit().thenApply(done -> {
+            done.forEach(result -> results.add(new Result(
+                    ConfigResource.Type.TOPIC.id(),
+                    result.getTopic(),
+                    result.hasError() ? Codes.of(result.getError()) : Errors.NONE,
+                    result.hasError() ? Codes.sentence(result.getError()) : null)));
+            return results;
+        });
     }
 
     private TopicImage topic(Wanted one) {
@@ -166,7 +154,7 @@ public final class AlterConfigs {
         if (one.name().isEmpty()) {
             throw Errors.INVALID_REQUEST.exception("there are no configs for all topics together: name one");
         }
-        return node.image().get().topic(one.name()).orElseThrow(() -> {
+        return broker.image().get().topic(one.name()).orElseThrow(() -> {
             MetadataError unknown = TopicRequests.unknown(one.name());
             return Codes.of(unknown.reason()).exception(unknown.message());
         });

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.topics;
 
-import io.varve.kafka.port.KafkaNode;
-import io.varve.kafka.wire.AuthorizedOperations;
+import io.varve.broker.Broker;
+import io.varve.broker.error.BrokerException;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
-import io.varve.proto.v1.CreatePartitionsRequest;
 import io.varve.proto.v1.CreatePartitionsResult;
 import io.varve.proto.v1.MorePartitions;
-import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.ReplicaAssignment;
 import java.util.List;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -17,42 +15,28 @@ import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartiti
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
-import org.apache.kafka.common.protocol.Errors;
 
 /** Adds partitions to topics. */
-public final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
-    private final KafkaNode node;
-
-    public CreatePartitions(KafkaNode node) {
-        this.node = node;
-    }
+public record CreatePartitions(Broker broker) implements Handler<CreatePartitionsRequestData> {
 
     @Override
     public void handle(Call call, CreatePartitionsRequestData request) {
         CreatePartitionsResponseData answer = new CreatePartitionsResponseData();
-        CreatePartitionsRequest.Builder wanted =
-                CreatePartitionsRequest.newBuilder().setValidateOnly(request.validateOnly());
+        var batch = broker.admin().topics().extendEach(call.caller(), request.validateOnly());
         for (CreatePartitionsTopic topic : request.topics()) {
-            if (AuthorizedOperations.mayTopic(call, Operation.OPERATION_ALTER, topic.name())) {
-                wanted.addTopics(wanted(topic));
-            } else {
+            try {
+                batch.forTopic(topic.name()).accept(wanted(topic));
+            } catch (BrokerException denied) {
                 answer.results()
                         .add(new CreatePartitionsTopicResult()
                                 .setName(topic.name())
-                                .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code()));
+                                .setErrorCode(Codes.error(denied).code()));
             }
         }
-        if (wanted.getTopicsCount() == 0) {
-            call.answer(answer);
-            return;
-        }
-        call.answer(node.administration()
-                .by(call.caller())
-                .createPartitions(wanted.build())
-                .thenApply(done -> {
-                    done.getResultsList().forEach(result -> answer.results().add(result(result)));
-                    return answer;
-                }));
+        call.answer(batch.submit().thenApply(results -> {
+            results.forEach(result -> answer.results().add(result(result)));
+            return answer;
+        }));
     }
 
     private static MorePartitions wanted(CreatePartitionsTopic topic) {

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.topics;
 
-import io.varve.kafka.port.KafkaNode;
-import io.varve.kafka.wire.AuthorizedOperations;
+import io.varve.broker.Broker;
+import io.varve.broker.error.BrokerException;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.Ids;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.CreateTopicResult;
-import io.varve.proto.v1.CreateTopicsRequest;
 import io.varve.proto.v1.NewTopic;
-import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.ReplicaAssignment;
 import java.util.Comparator;
 import java.util.List;
@@ -26,62 +24,47 @@ import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
 import org.jspecify.annotations.Nullable;
 
-/** Makes topics. */
-public final class CreateTopics implements Handler<CreateTopicsRequestData> {
+/** Creates topics. */
+public record CreateTopics(Broker broker) implements Handler<CreateTopicsRequestData> {
     private static final int DEFAULT = -1; // of partitions and of replicas
     static final int DEFAULT_PARTITIONS = 1;
-
-    private final KafkaNode node;
-
-    public CreateTopics(KafkaNode node) {
-        this.node = node;
-    }
 
     @Override
     public void handle(Call call, CreateTopicsRequestData request) {
         CreateTopicsResponseData answer = new CreateTopicsResponseData();
-        CreateTopicsRequest.Builder wanted = CreateTopicsRequest.newBuilder().setValidateOnly(request.validateOnly());
-        Set<String> twice = Named.twice(request.topics().stream().map(CreatableTopic::name));
+        var batch = broker.admin().topics().createEach(call.caller(), request.validateOnly());
+        Set<String> twice = DuplicateNames.of(request.topics().stream().map(CreatableTopic::name));
         twice.forEach(name ->
                 answer.topics().add(refused(name, Errors.INVALID_REQUEST, "topic " + name + " is named twice")));
         for (CreatableTopic topic : request.topics()) {
             if (twice.contains(topic.name())) {
                 continue;
             }
-            if (!AuthorizedOperations.mayTopic(call, Operation.OPERATION_CREATE, topic.name())) {
-                answer.topics().add(refused(topic.name(), Errors.TOPIC_AUTHORIZATION_FAILED, null));
-                continue;
-            }
             try {
-                wanted.addTopics(translate(topic));
-            } catch (ApiException e) {
-                answer.topics().add(refused(topic.name(), Errors.forException(e), e.getMessage()));
+                batch.forTopic(topic.name()).accept(translate(topic));
+            } catch (ApiException | BrokerException e) {
+                ApiError error = ApiError.fromThrowable(Codes.known(e));
+                answer.topics().add(refused(topic.name(), error.error(), error.message()));
             }
         }
-        if (wanted.getTopicsCount() == 0) {
-            call.answer(answer);
-            return;
-        }
-        call.answer(node.administration()
-                .by(call.caller())
-                .createTopics(wanted.build())
-                .thenApply(done -> {
-                    done.getResultsList().forEach(result -> answer.topics().add(result(result)));
-                    return answer;
-                }));
+        call.answer(batch.submit().thenApply(results -> {
+            results.forEach(result -> answer.topics().add(result(result)));
+            return answer;
+        }));
     }
 
     private NewTopic translate(CreatableTopic topic) {
-        ConfigDialect dialect = new ConfigDialect(node.image().get().featureLevel());
+        ConfigDialect dialect = new ConfigDialect(broker.image().get().featureLevel());
         Map<String, String> configs = new TreeMap<>();
         topic.configs().forEach(config -> dialect.put(config.name(), config.value(), configs));
         NewTopic.Builder wanted = NewTopic.newBuilder().setName(topic.name()).putAllConfigs(configs);
         if (!topic.assignments().isEmpty()) {
             return wanted.addAllAssignments(assignments(topic)).build();
         }
-        if (topic.replicationFactor() == 0) { // which is the default's sign elsewhere
+        if (topic.replicationFactor() == 0) { // The broker would take 0 for the default.
             throw Errors.INVALID_REPLICATION_FACTOR.exception(
                     "topic " + topic.name() + ": a replication factor of 0, not 1 or more, or -1 for the default");
         }
@@ -129,9 +112,9 @@ public final class CreateTopics implements Handler<CreateTopicsRequestData> {
                 .setErrorMessage(null)
                 .setNumPartitions(result.getPartitions())
                 .setReplicationFactor((short) result.getReplicationFactor());
-        if (!result.getTopicId().isEmpty()) { // it was not only checked
+        if (!result.getTopicId().isEmpty()) { // A dry run has no id.
             answer.setTopicId(Ids.kafka(Uuids.fromBytes(result.getTopicId())));
-            node.image()
+            broker.image()
                     .get()
                     .topic(result.getName())
                     .ifPresent(topic -> TopicConfigValues.of(topic)

@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.topics;
 
-import io.varve.kafka.port.KafkaNode;
-import io.varve.kafka.wire.AuthorizedOperations;
+import io.varve.broker.Broker;
+import io.varve.broker.error.BrokerException;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
-import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.TopicConfigs;
-import io.varve.proto.v1.DeleteRecordsRequest;
-import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.DeleteRecordsResult;
 import io.varve.proto.v1.RecordsToDelete;
-import io.varve.replication.PartitionStatus;
-import io.varve.replication.Role;
+import java.util.function.Consumer;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
-import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
 import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
@@ -22,72 +17,34 @@ import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTo
 import org.apache.kafka.common.protocol.Errors;
 
 /** Deletes the records before an offset. */
-public final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
-    private final KafkaNode node;
-
-    public DeleteRecords(KafkaNode node) {
-        this.node = node;
-    }
+public record DeleteRecords(Broker broker) implements Handler<DeleteRecordsRequestData> {
 
     @Override
     public void handle(Call call, DeleteRecordsRequestData request) {
         DeleteRecordsResponseData answer = new DeleteRecordsResponseData();
-        DeleteRecordsRequest.Builder wanted = DeleteRecordsRequest.newBuilder();
+        var batch = broker.admin().topics().deleteRecordsOfEach(call.caller());
         for (DeleteRecordsTopic topic : request.topics()) {
-            boolean isAllowed = AuthorizedOperations.mayTopic(call, Operation.OPERATION_DELETE, topic.name());
-            for (DeleteRecordsPartition partition : topic.partitions()) {
-                Errors problem = isAllowed ? problem(topic.name(), partition) : Errors.TOPIC_AUTHORIZATION_FAILED;
-                if (problem == Errors.NONE) {
-                    wanted.addPartitions(RecordsToDelete.newBuilder()
-                            .setTopic(topic.name())
-                            .setPartition(partition.partitionIndex())
-                            .setBeforeOffset(partition.offset()));
-                } else {
-                    add(answer, topic.name(), partition.partitionIndex(), -1, problem);
-                }
+            try {
+                Consumer<RecordsToDelete> items = batch.forTopic(topic.name());
+                topic.partitions()
+                        .forEach(partition -> items.accept(RecordsToDelete.newBuilder()
+                                .setTopic(topic.name())
+                                .setPartition(partition.partitionIndex())
+                                .setBeforeOffset(partition.offset())
+                                .build()));
+            } catch (BrokerException denied) {
+                topic.partitions()
+                        .forEach(partition ->
+                                add(answer, topic.name(), partition.partitionIndex(), -1, Codes.error(denied)));
             }
         }
-        if (wanted.getPartitionsCount() == 0) {
-            call.answer(answer);
-            return;
-        }
-        call.answer(node.administration()
-                .by(call.caller())
-                .deleteRecords(wanted.build())
-                .thenApply(done -> {
-                    done.getResultsList()
-                            .forEach(result -> add(
-                                    answer,
-                                    result.getTopic(),
-                                    result.getPartition(),
-                                    result.getLogStartOffset(),
-                                    result.hasError() ? Codes.of(result.getError()) : Errors.NONE));
-                    return answer;
-                }));
-    }
-
-    /** Only a leader knows which offsets there are. */
-    private Errors problem(String name, DeleteRecordsPartition wanted) {
-        TopicImage topic = node.image().get().topic(name).orElse(null);
-        if (topic == null || topic.partition(wanted.partitionIndex()).isEmpty()) {
-            return Errors.UNKNOWN_TOPIC_OR_PARTITION;
-        }
-        if (topic.internal()) {
-            return Errors.INVALID_TOPIC_EXCEPTION;
-        }
-        if (!TopicConfigs.isDeleted(topic)) {
-            return Errors.POLICY_VIOLATION;
-        }
-        PartitionStatus partition = node.data()
-                .queries()
-                .status(topic.id(), wanted.partitionIndex())
-                .orElse(null);
-        if (partition == null || partition.state() != Role.LEADING) {
-            return Errors.NOT_LEADER_OR_FOLLOWER;
-        }
-        return wanted.offset() < -1 || wanted.offset() > partition.positions().highWatermark()
-                ? Errors.OFFSET_OUT_OF_RANGE
-                : Errors.NONE;
+        call.answer(batch.submit().thenApply(results -> {
+            for (DeleteRecordsResult result : results) {
+                Errors error = result.hasError() ? Codes.of(result.getError()) : Errors.NONE;
+                add(answer, result.getTopic(), result.getPartition(), result.getLogStartOffset(), error);
+            }
+            return answer;
+        }));
     }
 
     private static void add(DeleteRecordsResponseData answer, String name, int partition, long start, Errors error) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.topics;
 
-import io.varve.kafka.port.KafkaNode;
-import io.varve.kafka.wire.AuthorizedOperations;
+import io.varve.broker.Broker;
+import io.varve.broker.error.BrokerException;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
@@ -10,12 +10,12 @@ import io.varve.kafka.wire.Ids;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.DeleteTopicResult;
-import io.varve.proto.v1.DeleteTopicsRequest;
-import io.varve.proto.v1.Operation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
@@ -25,18 +25,14 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /** Deletes topics, which new clients may also name by their ids. */
-public final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
-    private final KafkaNode node;
-
-    public DeleteTopics(KafkaNode node) {
-        this.node = node;
-    }
+public record DeleteTopics(Broker broker) implements Handler<DeleteTopicsRequestData> {
 
     @Override
     public void handle(Call call, DeleteTopicsRequestData request) {
-        MetadataImage image = node.image().get();
+        MetadataImage image = broker.image().get();
         DeleteTopicsResponseData answer = new DeleteTopicsResponseData();
-        List<String> names = new ArrayList<>();
+        var batch = broker.admin().topics().deleteEach(call.caller());
+        List<Map.Entry<String, Consumer<String>>> allowed = new ArrayList<>();
         List<DeleteTopicState> asked = new ArrayList<>(request.topics());
         request.topicNames().forEach(name -> asked.add(new DeleteTopicState().setName(name))); // before version 6
         for (DeleteTopicState topic : asked) {
@@ -51,31 +47,29 @@ public final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
                 answer.responses()
                         .add(refused(
                                 topic, Errors.UNKNOWN_TOPIC_ID, "there is no topic with the id " + topic.topicId()));
-            } else if (AuthorizedOperations.mayTopic(call, Operation.OPERATION_DELETE, name.get())) {
-                names.add(name.get());
-            } else { // Answered as it was asked for, so that an id does not reveal its name.
-                answer.responses().add(refused(topic, Errors.TOPIC_AUTHORIZATION_FAILED, null));
+            } else {
+                try {
+                    allowed.add(Map.entry(name.get(), batch.forTopic(name.get())));
+                } catch (
+                        BrokerException
+                                denied) { // The result repeats the request, so that an id does not reveal its name.
+                    answer.responses().add(refused(topic, Codes.error(denied), null));
+                }
             }
         }
-        Set<String> twice = Named.twice(names.stream());
+        Set<String> twice = DuplicateNames.of(allowed.stream().map(Map.Entry::getKey));
         twice.forEach(name -> answer.responses()
                 .add(refused(
                         new DeleteTopicState().setName(name),
                         Errors.INVALID_REQUEST,
                         "topic " + name + " is named twice")));
-        names.removeAll(twice);
-        DeleteTopicsRequest.Builder wanted = DeleteTopicsRequest.newBuilder().addAllNames(names);
-        if (wanted.getNamesCount() == 0) {
-            call.answer(answer);
-            return;
-        }
-        call.answer(node.administration()
-                .by(call.caller())
-                .deleteTopics(wanted.build())
-                .thenApply(done -> {
-                    done.getResultsList().forEach(result -> answer.responses().add(result(image, result)));
-                    return answer;
-                }));
+        allowed.stream()
+                .filter(topic -> !twice.contains(topic.getKey()))
+                .forEach(topic -> topic.getValue().accept(topic.getKey()));
+        call.answer(batch.submit().thenApply(results -> {
+            results.forEach(result -> answer.responses().add(result(image, result)));
+            return answer;
+        }));
     }
 
     private static DeletableTopicResult refused(DeleteTopicState topic, Errors error, @Nullable String why) {
@@ -86,7 +80,7 @@ public final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
                 .setErrorMessage(why);
     }
 
-    /** @param before has the ids of those that are gone */
+    /** @param before has the ids of the deleted topics */
     private static DeletableTopicResult result(MetadataImage before, DeleteTopicResult result) {
         DeletableTopicResult answer = new DeletableTopicResult().setName(result.getName());
         before.topic(result.getName()).ifPresent(topic -> answer.setTopicId(Ids.kafka(topic.id())));

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.topics;
 
-import io.varve.kafka.port.KafkaNode;
-import io.varve.kafka.wire.AuthorizedOperations;
+import io.varve.broker.Broker;
+import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.MetadataError;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.DescribeNodeConfigsRequest;
-import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -25,19 +26,15 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
 
-/** What is set for topics and nodes, with everything that is not. */
-public final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
-    private final KafkaNode node;
-
-    public DescribeConfigs(KafkaNode node) {
-        this.node = node;
-    }
+/** Describes the configs of topics and nodes, including those that have their default. */
+public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsRequestData> {
 
     @Override
     public void handle(Call call, DescribeConfigsRequestData request) {
         List<CompletableFuture<DescribeConfigsResult>> results = new ArrayList<>();
         for (DescribeConfigsResource asked : request.resources()) {
-            results.add(describe(call, asked)
+            results.add(CompletableFuture.completedFuture(asked)
+                    .thenCompose(resource -> describe(call, resource))
                     .exceptionally(failure -> new DescribeConfigsResult()
                             .setErrorCode(Codes.error(failure).code())
                             .setErrorMessage(Codes.sentence(failure)))
@@ -53,21 +50,18 @@ public final class DescribeConfigs implements Handler<DescribeConfigsRequestData
                         return result.setResourceType(asked.resourceType()).setResourceName(asked.resourceName());
                     }));
         }
-        call.answer(CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
-                .thenApply(done -> new DescribeConfigsResponseData()
-                        .setResults(
-                                results.stream().map(CompletableFuture::join).toList())));
+        call.answer(Futures.all(results).thenApply(done -> new DescribeConfigsResponseData().setResults(done)));
     }
 
     private CompletableFuture<DescribeConfigsResult> describe(Call call, DescribeConfigsResource asked) {
-        Errors denied = AuthorizedOperations.toConfigs(
-                call, Operation.OPERATION_DESCRIBE_CONFIGS, asked.resourceType(), asked.resourceName());
-        if (denied != Errors.NONE) {
-            return CompletableFuture.completedFuture(refused(denied, denied.message()));
+        if (asked.resourceType() == ConfigResource.Type.BROKER.id()) {
+            return node(call, asked.resourceName());
         }
+        MetadataImage image = broker.admin()
+                .configs()
+                .imageForConfigs(call.caller(), aclResource(asked.resourceType()), asked.resourceName());
         return switch (ConfigResource.Type.forId(asked.resourceType())) {
-            case TOPIC -> CompletableFuture.completedFuture(topic(asked.resourceName()));
-            case BROKER -> node(asked.resourceName());
+            case TOPIC -> CompletableFuture.completedFuture(topic(image, asked.resourceName()));
             // Kafka's tools and UIs ask for these too. None of them has a config here.
             case BROKER_LOGGER, CLIENT_METRICS, GROUP -> CompletableFuture.completedFuture(new DescribeConfigsResult());
             default ->
@@ -77,8 +71,8 @@ public final class DescribeConfigs implements Handler<DescribeConfigsRequestData
         };
     }
 
-    private DescribeConfigsResult topic(String name) {
-        Optional<TopicImage> topic = node.image().get().topic(name);
+    private static DescribeConfigsResult topic(MetadataImage image, String name) {
+        Optional<TopicImage> topic = image.topic(name);
         if (topic.isEmpty()) {
             MetadataError unknown = TopicRequests.unknown(name);
             return refused(Codes.of(unknown.reason()), unknown.message());
@@ -97,7 +91,7 @@ public final class DescribeConfigs implements Handler<DescribeConfigsRequestData
         return result;
     }
 
-    /** Where the value comes from, and what would hold without it. */
+    /** Lists the source of the value, and the default. */
     private static List<DescribeConfigsSynonym> synonyms(TopicConfigValues.Value config) {
         List<DescribeConfigsSynonym> synonyms = new ArrayList<>();
         if (config.isSet()) {
@@ -113,8 +107,9 @@ public final class DescribeConfigs implements Handler<DescribeConfigsRequestData
         return synonyms;
     }
 
-    private CompletableFuture<DescribeConfigsResult> node(String id) {
-        if (id.isEmpty()) { // what Kafka's nodes have in common, and may be changed while they run
+    private CompletableFuture<DescribeConfigsResult> node(Call call, String id) {
+        var settings = broker.admin().configs().nodeSettings(call.caller());
+        if (id.isEmpty()) { // Kafka's cluster-wide dynamic configs, of which there are none here.
             return CompletableFuture.completedFuture(new DescribeConfigsResult());
         }
         int number;
@@ -124,20 +119,28 @@ public final class DescribeConfigs implements Handler<DescribeConfigsRequestData
             return CompletableFuture.completedFuture(
                     refused(Errors.INVALID_REQUEST, "\"" + id + "\" is not the id of a node"));
         }
-        return node.administration()
-                .nodeConfigs(DescribeNodeConfigsRequest.newBuilder()
+        return settings.submit(DescribeNodeConfigsRequest.newBuilder()
                         .setNodeId(number)
                         .build())
-                .thenApply(told -> {
+                .thenApply(response -> {
                     DescribeConfigsResult result = new DescribeConfigsResult();
                     result.configs()
                             .addAll(BrokerConfigValues.of(
-                                    told.getConfigsList(), node.image().get()));
+                                    response.getConfigsList(), broker.image().get()));
                     return result;
                 });
     }
 
     private static DescribeConfigsResult refused(Errors error, String why) {
         return new DescribeConfigsResult().setErrorCode(error.code()).setErrorMessage(why);
+    }
+
+    /** The type of resource whose ACLs apply to the configs. */
+    static Resource aclResource(byte configResourceType) {
+        return switch (ConfigResource.Type.forId(configResourceType)) {
+            case TOPIC -> Resource.RESOURCE_TOPIC;
+            case GROUP -> Resource.RESOURCE_GROUP;
+            default -> Resource.RESOURCE_CLUSTER;
+        };
     }
 }

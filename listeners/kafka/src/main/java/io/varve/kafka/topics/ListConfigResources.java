@@ -1,27 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.topics;
 
-import io.varve.kafka.port.KafkaNode;
+import io.varve.broker.Broker;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.v1.Resource;
 import java.util.List;
 import org.apache.kafka.common.config.ConfigResource.Type;
 import org.apache.kafka.common.message.ListConfigResourcesRequestData;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData.ConfigResource;
 
-/** What has configs: topics and nodes. The first version asks for subscriptions to clients' metrics alone, and there are none. */
-public final class ListConfigResources implements Handler<ListConfigResourcesRequestData> {
-    private final KafkaNode node;
-
-    public ListConfigResources(KafkaNode node) {
-        this.node = node;
-    }
+/** Lists the topics and nodes. Version 0 asks only for client metrics subscriptions, of which there are none. */
+public record ListConfigResources(Broker broker) implements Handler<ListConfigResourcesRequestData> {
 
     @Override
     public void handle(Call call, ListConfigResourcesRequestData request) {
-        MetadataImage image = node.image().get();
+        MetadataImage image = broker.admin().configs().imageForConfigs(call.caller(), Resource.RESOURCE_CLUSTER, "");
         ListConfigResourcesResponseData answer = new ListConfigResourcesResponseData();
         if (call.version() > 0 && isAsked(request, Type.TOPIC)) {
             image.topics().all().forEach(topic -> add(answer, Type.TOPIC, topic.name()));

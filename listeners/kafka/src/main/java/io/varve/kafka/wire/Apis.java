@@ -24,9 +24,6 @@ public final class Apis {
 
     @SuppressWarnings("unchecked") // a key's requests are all of one class
     public <Q extends ApiMessage> Apis serve(ApiKeys key, int oldest, int newest, Handler<Q> handler) {
-        if (!Needs.isKnown(key)) {
-            throw new IllegalStateException("nothing says who may ask for " + key);
-        }
         byKey.put(key, new Api(key, (short) oldest, (short) newest, (Handler<ApiMessage>) handler));
         return this;
     }

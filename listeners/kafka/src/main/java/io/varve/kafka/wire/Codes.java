@@ -2,6 +2,7 @@
 package io.varve.kafka.wire;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.security.Caller;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
@@ -27,11 +28,13 @@ public final class Codes {
     }
 
     /** What a handler's future failed with, as an exception that has a code. */
-    static Throwable known(Throwable failure) {
+    public static Throwable known(Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         if (cause instanceof BrokerException refused) {
-            return of(refused.error()).exception(sentence(refused.error()));
+            // A denial gets Kafka's own text, because the broker's could reveal the name behind a topic id.
+            Errors code = of(refused.error());
+            return Caller.isDenial(refused.error()) ? code.exception() : code.exception(sentence(refused.error()));
         }
         return cause instanceof CoordinatorException refused
                 ? of(refused.error()).exception(refused.error().getMessage())

@@ -6,6 +6,7 @@ import io.varve.broker.data.Appender;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.data.RefusedBatches;
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.security.Authentication;
@@ -293,12 +294,9 @@ public final class KafkaConnection implements FrameHandler {
         traffic.started(method(api.key()));
         traffic.received(method(api.key()), batchBytes);
         try {
-            Errors refusal = Needs.refusal(api.key(), request.data(), call.caller());
-            if (refusal == Errors.NONE) {
-                api.handler().handle(call, request.data());
-            } else {
-                call.fail(refusal.exception());
-            }
+            api.handler().handle(call, request.data());
+        } catch (BrokerException refused) {
+            call.fail(Codes.known(refused));
         } catch (RuntimeException e) {
             if (Errors.forException(e) == Errors.UNKNOWN_SERVER_ERROR) {
                 LOG.error("{} of {} failed", api.key(), connection, e);

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker;
+
+import io.varve.broker.admin.AdminContext;
+import io.varve.broker.admin.AdminOperations;
+import io.varve.broker.admin.MetadataWatchers;
+import io.varve.broker.admin.NodeProfile;
+import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.data.RecordDeletions;
+import io.varve.broker.diagnostics.Diagnostics;
+import io.varve.broker.group.GroupOperations;
+import io.varve.broker.group.LocalGroups;
+import io.varve.broker.security.AccessControl;
+import io.varve.broker.security.Authentication;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.runtime.TaskWatch;
+import java.util.function.Supplier;
+
+/**
+ * Everything that a listener uses of its node. A listener decodes a request, calls one of these with the {@link Caller}, maps the error
+ * and encodes the response. <i>Thread-safe.</i>
+ *
+ * @param image returns the newest metadata of this node; a listener may read what an operation has authorized
+ */
+public record Broker(
+        NodeProfile node,
+        Supplier<MetadataImage> image,
+        Authentication authentication,
+        DataPlane data,
+        AdminOperations admin,
+        MetadataWatchers watchers,
+        GroupOperations groups,
+        Diagnostics diagnostics) {
+
+    /** Assembles the control side around the data plane. Closing {@link #watchers} stops the one thread that this starts. */
+    public static Broker create(
+            AdminContext context,
+            Authentication authentication,
+            AccessControl access,
+            DataPlane data,
+            PartitionLookup partitions,
+            LocalGroups localGroups,
+            InternalTopicCreator offsetsTopic,
+            TaskWatch tasks) {
+        var admin =
+                AdminOperations.create(context, access, data.queries(), new RecordDeletions(data), offsetsTopic::ready);
+        var groups = new GroupOperations(localGroups, offsetsTopic, context.peers(), partitions, data.queries());
+        var watchers = new MetadataWatchers(context.image(), admin.metadata(), tasks);
+        return new Broker(
+                context.node(),
+                context.image(),
+                authentication,
+                data,
+                admin,
+                watchers,
+                groups,
+                new Diagnostics(context, groups));
+    }
+
+    /** The node calls this for every new image, on any thread. It never blocks. */
+    public void imageChanged() {
+        watchers.imageChanged();
+        diagnostics.imageChanged();
+    }
+}

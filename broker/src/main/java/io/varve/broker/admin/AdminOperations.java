@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.admin;
+
+import io.varve.broker.data.PartitionQueries;
+import io.varve.broker.data.RecordDeletions;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.security.AccessControl;
+import io.varve.broker.security.Caller;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * The admin operations, by subject. Each takes the {@link Caller} and authorizes it. <i>Thread-safe.</i>
+ *
+ * <p>A method that takes a {@code varve.v1} request belongs on a call thread, and refuses the whole request if one name in it is denied.
+ * The other methods may be called on an event loop. A method throws a {@link BrokerException} if it refuses before it starts; after that,
+ * its future fails with one. Futures complete on any thread.
+ */
+public record AdminOperations(
+        TopicAdmin topics,
+        AutoTopicCreator autoCreator,
+        ConfigAdmin configs,
+        PlacementAdmin placement,
+        ClusterAdmin cluster,
+        SecurityAdmin security,
+        MetadataQueries metadata) {
+
+    /** @param createOffsetsTopic creates the topic of the group coordinator if it is missing */
+    public static AdminOperations create(
+            AdminContext context,
+            AccessControl access,
+            PartitionQueries partitions,
+            RecordDeletions deletions,
+            Supplier<CompletableFuture<Void>> createOffsetsTopic) {
+        TopicAdmin topics = new TopicAdmin(context, partitions, deletions);
+        return new AdminOperations(
+                topics,
+                new AutoTopicCreator(context, topics, createOffsetsTopic),
+                new ConfigAdmin(context),
+                new PlacementAdmin(context),
+                new ClusterAdmin(context, partitions),
+                new SecurityAdmin(context, access),
+                new MetadataQueries(context));
+    }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.admin;
+
+import io.varve.metadata.topic.TopicConfigs;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
+import java.util.Map;
+import java.util.Optional;
+
+/** Keeps a topic from allowing batches that are larger than the nodes accept. */
+final class BatchLimit {
+
+    private BatchLimit() {}
+
+    static Optional<Error> problem(int maxBatchBytes, String topic, Map<String, String> configs) {
+        String wanted = configs.get(TopicConfigs.MAX_MESSAGE_BYTES);
+        if (wanted == null
+                || TopicConfigs.problem(TopicConfigs.MAX_MESSAGE_BYTES, wanted).isPresent()
+                || Long.parseLong(wanted) <= maxBatchBytes) {
+            return Optional.empty(); // The controller reports a value that is not a number.
+        }
+        return Optional.of(ErrorReasons.error(
+                ErrorReason.ERROR_REASON_INVALID_CONFIG,
+                "topic %s: %s = %s is more than this node takes, %d"
+                        .formatted(topic, TopicConfigs.MAX_MESSAGE_BYTES, wanted, maxBatchBytes),
+                "set max.batch.bytes of the nodes first",
+                Outcome.OUTCOME_NOT_APPLIED,
+                Map.of("topic", topic, "limit", Integer.toString(maxBatchBytes))));
+    }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.admin;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.inspection.LeaderQueries;
+import io.varve.metadata.balance.Goal;
+import io.varve.metadata.balance.Plan;
+import io.varve.metadata.balance.Plan.NodeShares;
+import io.varve.metadata.balance.Plan.PlannedMove;
+import io.varve.metadata.balance.Planner;
+import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.BrokerImage.Duty;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.NodeShare;
+import io.varve.proto.v1.PlanReassignmentsRequest;
+import io.varve.proto.v1.PlanReassignmentsResponse;
+import io.varve.proto.v1.PlannedReassignment;
+import io.varve.proto.v1.Share;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/** Plans reassignments without applying them. <i>Thread-safe.</i> */
+final class PlacementPlans {
+
+    private final LeaderQueries leaders;
+    private final Executor calls;
+
+    /** @param calls runs the planner, which takes seconds on a large cluster; the leaders' responses arrive on event loops */
+    PlacementPlans(LeaderQueries leaders, Executor calls) {
+        this.leaders = leaders;
+        this.calls = calls;
+    }
+
+    /** @throws BrokerException if the request names an unknown topic or node */
+    CompletableFuture<PlanReassignmentsResponse> plan(MetadataImage image, PlanReassignmentsRequest request) {
+        Goal goal = goal(image, request);
+        return LogSizes.ask(image, leaders).thenApplyAsync(sizes -> answer(Planner.plan(image, sizes, goal)), calls);
+    }
+
+    private static Goal goal(MetadataImage image, PlanReassignmentsRequest request) {
+        for (String topic : request.getTopicsList()) {
+            if (image.topic(topic).isEmpty()) {
+                throw new BrokerException(AdminErrors.unknownTopic(topic));
+            }
+        }
+        for (int node : request.getLeavingNodesList()) {
+            AdminErrors.requireNode(image, node, ", so it cannot leave");
+        }
+        Set<Integer> leaving = Set.copyOf(request.getLeavingNodesList());
+        checkReplicas(image, leaving, request.getReplicationFactor());
+        return new Goal(
+                Set.copyOf(request.getTopicsList()), leaving, request.getOnlyLeaving(), request.getReplicationFactor());
+    }
+
+    private static void checkReplicas(MetadataImage image, Set<Integer> leaving, int replicas) {
+        long staying = image.brokers().values().stream()
+                .filter(node -> node.duty() != Duty.LEAVE)
+                .map(BrokerImage::id)
+                .filter(node -> !leaving.contains(node))
+                .count();
+        if (replicas < 0 || replicas > staying) {
+            throw new BrokerException(ErrorReasons.error(
+                    ErrorReason.ERROR_REASON_INVALID_REPLICATION_FACTOR,
+                    "replication_factor must be 0 to %d, the number of nodes that stay, but is %d"
+                            .formatted(staying, replicas)));
+        }
+    }
+
+    private static PlanReassignmentsResponse answer(Plan plan) {
+        var answer = PlanReassignmentsResponse.newBuilder();
+        plan.moves().forEach(move -> answer.addReassignments(reassignment(move)));
+        plan.nodes().forEach(node -> answer.addNodes(share(node)));
+        plan.problems().forEach(why -> answer.addProblems(AdminErrors.of(why)));
+        return answer.build();
+    }
+
+    private static PlannedReassignment reassignment(PlannedMove move) {
+        return PlannedReassignment.newBuilder()
+                .setTopic(move.topic())
+                .setPartition(move.partition())
+                .addAllFrom(move.from())
+                .addAllTo(move.to())
+                .setBytes(move.bytes())
+                .build();
+    }
+
+    private static NodeShare share(NodeShares node) {
+        return NodeShare.newBuilder()
+                .setNodeId(node.node())
+                .setRack(node.rack())
+                .setBefore(share(node.before()))
+                .setAfter(share(node.after()))
+                .build();
+    }
+
+    private static Share share(Plan.Share one) {
+        return Share.newBuilder()
+                .setReplicas(one.replicas())
+                .setPreferredLeaders(one.preferredLeaders())
+                .setBytes(one.bytes())
+                .build();
+    }
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.admin;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
+import io.varve.broker.inspection.LeaderQueries;
+import io.varve.metadata.Controller;
+import io.varve.metadata.command.CommandBody.AlterReassignments;
+import io.varve.metadata.command.CommandBody.PartitionToMove;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.PartitionImage.Move;
+import io.varve.metadata.image.TopicImage;
+import io.varve.proto.internal.v1.InspectPartitionResponse;
+import io.varve.proto.v1.AlterReassignmentsRequest;
+import io.varve.proto.v1.AlterReassignmentsResponse;
+import io.varve.proto.v1.ListReassignmentsRequest;
+import io.varve.proto.v1.ListReassignmentsResponse;
+import io.varve.proto.v1.PartitionReassignment;
+import io.varve.proto.v1.ReassignmentListing;
+import io.varve.proto.v1.ReassignmentResult;
+import io.varve.proto.v1.ReassignmentTarget;
+import io.varve.proto.v1.ReplicaState;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/** Starts, cancels and lists partition reassignments. <i>Thread-safe.</i> */
+final class Reassignments {
+
+    /** This many partitions fill less than half of the largest metadata command. */
+    static final int MAX_PARTITIONS = 10_000;
+
+    private static final long UNKNOWN = -1;
+
+    private final LeaderQueries leaders;
+
+    Reassignments(LeaderQueries leaders) {
+        this.leaders = leaders;
+    }
+
+    static CompletableFuture<AlterReassignmentsResponse> alter(
+            Controller controller, MetadataImage image, AlterReassignmentsRequest request) {
+        int count = request.getPartitionsCount();
+        if (count < 1 || count > MAX_PARTITIONS) {
+            throw AdminErrors.invalid(
+                    "partitions must have 1 to %d elements, but has %d".formatted(MAX_PARTITIONS, count));
+        }
+        if (request.getBytesPerSecond() < 0) {
+            throw AdminErrors.invalid("bytes_per_second must be 0 or more, but is " + request.getBytesPerSecond());
+        }
+        var response = AlterReassignmentsResponse.newBuilder();
+        List<PartitionToMove> moves = new ArrayList<>();
+        List<ReassignmentResult.Builder> pending = new ArrayList<>();
+        for (PartitionReassignment one : request.getPartitionsList()) {
+            var result = response.addResultsBuilder().setTopic(one.getTopic()).setPartition(one.getPartition());
+            try {
+                UUID topicId = AdminErrors.requirePartition(image, one.getTopic(), one.getPartition())
+                        .id();
+                moves.add(new PartitionToMove(
+                        topicId, one.getPartition(), one.getReplicasList(), request.getBytesPerSecond()));
+                pending.add(result);
+            } catch (BrokerException refused) {
+                result.setError(refused.error());
+            }
+        }
+        if (moves.isEmpty()) {
+            return CompletableFuture.completedFuture(response.build());
+        }
+        return controller.alterReassignments(new AlterReassignments(moves)).thenApply(results -> {
+            for (int i = 0; i < pending.size(); i++) {
+                results.get(i).error().map(AdminErrors::of).ifPresent(pending.get(i)::setError);
+            }
+            return response.build();
+        });
+    }
+
+    CompletableFuture<ListReassignmentsResponse> list(MetadataImage image, ListReassignmentsRequest request) {
+        for (String name : request.getTopicsList()) {
+            if (image.topic(name).isEmpty()) {
+                throw new BrokerException(AdminErrors.unknownTopic(name));
+            }
+        }
+        List<CompletableFuture<ReassignmentListing>> moving = new ArrayList<>();
+        image.topics().all().stream()
+                .filter(topic ->
+                        request.getTopicsCount() == 0 || request.getTopicsList().contains(topic.name()))
+                .sorted(Comparator.comparing(TopicImage::name))
+                .forEach(topic -> topic.partitions().stream()
+                        .filter(p -> p.move().isPresent())
+                        .forEach(p -> moving.add(list(image, topic, p))));
+        return Futures.all(moving)
+                .thenApply(listings -> ListReassignmentsResponse.newBuilder()
+                        .addAllReassignments(listings)
+                        .build());
+    }
+
+    private CompletableFuture<ReassignmentListing> list(MetadataImage image, TopicImage topic, PartitionImage p) {
+        Move move = p.move().orElseThrow();
+        var listing = ReassignmentListing.newBuilder()
+                .setTopic(topic.name())
+                .setPartition(p.partition())
+                .addAllFrom(move.from())
+                .addAllTo(move.to())
+                .setLeader(p.leader())
+                .setBytesPerSecond(move.bytesPerSecond())
+                .setWaitsFor(WaitReasons.ofMove(image, p));
+        CompletableFuture<InspectPartitionResponse> fromLeader = p.hasLeader()
+                ? leaders.partition(topic.id(), p)
+                : CompletableFuture.completedFuture(InspectPartitionResponse.getDefaultInstance());
+        return fromLeader.thenApply(answer -> {
+            move.added().forEach(node -> listing.addTargets(target(p, node, answer)));
+            List<Integer> tooSlow = answer.getReplicasList().stream()
+                    .filter(ReplicaState::getFallsBehind)
+                    .map(ReplicaState::getNodeId)
+                    .toList();
+            if (!tooSlow.isEmpty()) {
+                listing.setWaitsFor(WaitReasons.named(tooSlow) + " to catch up, but producers write faster than that"
+                        + (move.bytesPerSecond() > 0 ? ": only a higher limit ends it" : ""));
+            }
+            return listing.build();
+        });
+    }
+
+    private static ReassignmentTarget target(PartitionImage p, int node, InspectPartitionResponse fromLeader) {
+        boolean inSync = p.isr().contains(node);
+        long total = fromLeader.hasView() ? fromLeader.getView().getSizeBytes() : UNKNOWN;
+        Optional<ReplicaState> seen = fromLeader.getReplicasList().stream()
+                .filter(replica -> replica.getNodeId() == node)
+                .findFirst();
+        // Until the leader has found where the logs match, the replica may lack every record.
+        long left = inSync
+                ? 0
+                : seen.map(ReplicaState::getLagBytes)
+                        .filter(bytes -> bytes >= 0)
+                        .orElse(total);
+        return ReassignmentTarget.newBuilder()
+                .setNodeId(node)
+                .setInSync(inSync)
+                .setTotalBytes(total)
+                .setLeftBytes(left)
+                .setBytesPerSecond(seen.map(ReplicaState::getBytesPerSecond).orElse(UNKNOWN))
+                .build();
+    }
+}

@@ -1,0 +1,301 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.admin;
+
+import io.varve.broker.error.Futures;
+import io.varve.broker.security.AccessControl;
+import io.varve.broker.security.Caller;
+import io.varve.broker.security.Secrets;
+import io.varve.metadata.access.AccessRule;
+import io.varve.metadata.access.AccessRules;
+import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.Quota;
+import io.varve.metadata.access.SecurityImage;
+import io.varve.metadata.access.UserImage;
+import io.varve.metadata.command.CommandBody.ChangeRules;
+import io.varve.metadata.command.CommandBody.DeleteUser;
+import io.varve.metadata.command.CommandBody.OfSecurity;
+import io.varve.metadata.command.CommandBody.RevokeCertificate;
+import io.varve.metadata.command.CommandBody.SetAccessMode;
+import io.varve.metadata.command.CommandBody.SetQuota;
+import io.varve.metadata.command.CommandBody.SetUser;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.internal.v1.ReadCertificateRequest;
+import io.varve.proto.internal.v1.ReadCertificateResponse;
+import io.varve.proto.internal.v1.ReadRefusalsRequest;
+import io.varve.proto.internal.v1.ReadRefusalsResponse;
+import io.varve.proto.v1.ChangeRulesRequest;
+import io.varve.proto.v1.ChangeRulesResponse;
+import io.varve.proto.v1.DeleteUserRequest;
+import io.varve.proto.v1.DeleteUserResponse;
+import io.varve.proto.v1.DescribeCertificatesRequest;
+import io.varve.proto.v1.DescribeCertificatesResponse;
+import io.varve.proto.v1.ListQuotasRequest;
+import io.varve.proto.v1.ListQuotasResponse;
+import io.varve.proto.v1.ListRefusalsRequest;
+import io.varve.proto.v1.ListRefusalsResponse;
+import io.varve.proto.v1.ListRulesRequest;
+import io.varve.proto.v1.ListRulesResponse;
+import io.varve.proto.v1.ListUsersRequest;
+import io.varve.proto.v1.ListUsersResponse;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Refusal;
+import io.varve.proto.v1.RevokeCertificateRequest;
+import io.varve.proto.v1.RevokeCertificateResponse;
+import io.varve.proto.v1.SetAccessModeRequest;
+import io.varve.proto.v1.SetAccessModeResponse;
+import io.varve.proto.v1.SetQuotaRequest;
+import io.varve.proto.v1.SetQuotaResponse;
+import io.varve.proto.v1.SetUserRequest;
+import io.varve.proto.v1.SetUserResponse;
+import io.varve.proto.v1.TestAccessRequest;
+import io.varve.proto.v1.TestAccessResponse;
+import io.varve.proto.v1.UserListing;
+import io.varve.proto.v1.WhoAmIRequest;
+import io.varve.proto.v1.WhoAmIResponse;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** Manages users, ACLs, quotas and certificates. {@link AdminOperations} states the contract. */
+public final class SecurityAdmin {
+
+    private final AdminContext context;
+    private final AccessControl access;
+
+    SecurityAdmin(AdminContext context, AccessControl access) {
+        this.context = context;
+        this.access = access;
+    }
+
+    private SecurityImage image() {
+        return context.image().get().security();
+    }
+
+    /** Needs no permission. */
+    public WhoAmIResponse whoAmI(Caller caller, WhoAmIRequest request) {
+        return WhoAmIResponse.newBuilder()
+                .setPrincipal(caller.principal())
+                .setSuperUser(image().isSuper(caller.principal()))
+                .setMode(SecurityProtos.mode(image().mode()))
+                .build();
+    }
+
+    public Map<String, UserImage> users(Caller caller) {
+        caller.authorize(ListUsersRequest.getDefaultInstance());
+        return image().users();
+    }
+
+    public ListUsersResponse listUsers(Caller caller, ListUsersRequest request) {
+        var response = ListUsersResponse.newBuilder();
+        for (UserImage user : users(caller).values()) {
+            response.addUsers(UserListing.newBuilder()
+                    .setName(user.name())
+                    .setSuperUser(user.isSuper())
+                    .addAllMechanisms(user.verifiers().stream()
+                            .map(v -> v.mechanism().word())
+                            .toList()));
+        }
+        return response.build();
+    }
+
+    /** Users may change their own password without any permission. */
+    public CompletableFuture<SetUserResponse> setUser(Caller caller, SetUserRequest request) {
+        boolean isOwnPassword = caller.principal().equals(Asker.USER + request.getName())
+                && !request.hasSuperUser()
+                && request.getVerifiersCount() > 0;
+        if (!isOwnPassword) {
+            caller.requireOnCluster(Operation.OPERATION_ALTER);
+        }
+        var change = new SetUser(
+                request.getName(),
+                request.hasSuperUser() ? Optional.of(request.getSuperUser()) : Optional.empty(),
+                request.getVerifiersList().stream()
+                        .map(SecurityProtos::verifier)
+                        .toList(),
+                Set.of(),
+                request.getMustBeNew(),
+                request.getMustExist() || isOwnPassword);
+        String what = "user " + request.getName()
+                + (request.hasSuperUser() ? (request.getSuperUser() ? ", super" : ", not super") : "")
+                + (request.getVerifiersCount() > 0 ? ", new password" : "");
+        return change(caller, change, what, SetUserResponse.getDefaultInstance());
+    }
+
+    /** Unlike {@link #setUser}, and as in Kafka, this needs the permission even for the caller's own password. */
+    public Authorized<SetUser, SetUser> userChanges(Caller caller) {
+        return changes(caller, Operation.OPERATION_ALTER);
+    }
+
+    public CompletableFuture<DeleteUserResponse> deleteUser(Caller caller, DeleteUserRequest request) {
+        caller.authorize(request);
+        String what = "user " + request.getName() + (request.getKeepRules() ? ", rules stay" : "");
+        return change(
+                caller,
+                new DeleteUser(request.getName(), request.getKeepRules()),
+                what,
+                DeleteUserResponse.getDefaultInstance());
+    }
+
+    public Collection<AccessRule> acls(Caller caller) {
+        caller.authorize(ListRulesRequest.getDefaultInstance());
+        return image().rules();
+    }
+
+    public ListRulesResponse listRules(Caller caller, ListRulesRequest request) {
+        return ListRulesResponse.newBuilder()
+                .addAllRules(acls(caller).stream().map(SecurityProtos::rule).toList())
+                .setMode(SecurityProtos.mode(image().mode()))
+                .build();
+    }
+
+    public CompletableFuture<ChangeRulesResponse> changeRules(Caller caller, ChangeRulesRequest request) {
+        caller.authorize(request);
+        var change = new ChangeRules(
+                request.getAddedList().stream().map(SecurityProtos::rule).toList(),
+                request.getRemovedList().stream().map(SecurityProtos::rule).toList());
+        if (change.added().isEmpty() && change.removed().isEmpty()) {
+            throw AdminErrors.invalid("no rule is to come or to go");
+        }
+        String what = "added " + change.added() + ", removed " + change.removed();
+        return change(caller, change, what, ChangeRulesResponse.getDefaultInstance());
+    }
+
+    public Authorized<ChangeRules, ChangeRules> aclChanges(Caller caller) {
+        return changes(caller, Operation.OPERATION_ALTER);
+    }
+
+    public CompletableFuture<SetAccessModeResponse> setAccessMode(Caller caller, SetAccessModeRequest request) {
+        caller.authorize(request);
+        var change = new SetAccessMode(SecurityProtos.mode(request.getMode()), Secrets.draw(), false);
+        return change(caller, change, change.mode().name(), SetAccessModeResponse.getDefaultInstance());
+    }
+
+    public TestAccessResponse testAccess(Caller caller, TestAccessRequest request) {
+        caller.authorize(request);
+        Asker client = new Asker(request.getPrincipal(), SecurityProtos.host(request.getHost()));
+        AccessRules.Decision decision =
+                access.rules().decide(client, request.getOperation(), request.getResource(), request.getName());
+        var response = TestAccessResponse.newBuilder().setAllowed(decision.isAllowed());
+        decision.rule().ifPresent(rule -> response.setRule(SecurityProtos.rule(rule)));
+        return response.build();
+    }
+
+    /** Merges the denials of all nodes that answer. The latest comes first. */
+    public CompletableFuture<ListRefusalsResponse> listRefusals(Caller caller, ListRefusalsRequest request) {
+        caller.authorize(request);
+        var own = ReadRefusalsResponse.newBuilder()
+                .addAllRefusals(access.denials().all())
+                .build();
+        return context.nodes()
+                .ofLiveNodes(context.image().get(), ReadRefusalsRequest.getDefaultInstance(), own)
+                .thenApply(SecurityAdmin::merge);
+    }
+
+    private static ListRefusalsResponse merge(Map<Integer, ReadRefusalsResponse> byNode) {
+        Map<Refusal, Refusal> merged = new LinkedHashMap<>();
+        for (ReadRefusalsResponse response : byNode.values()) {
+            for (Refusal one : response.getRefusalsList()) {
+                Refusal key =
+                        one.toBuilder().clearHost().clearCount().clearLastMs().build();
+                merged.merge(
+                        key,
+                        one,
+                        (a, b) -> (a.getLastMs() >= b.getLastMs() ? a : b)
+                                .toBuilder()
+                                        .setCount(a.getCount() + b.getCount())
+                                        .build());
+            }
+        }
+        var latestFirst = merged.values().stream()
+                .sorted(Comparator.comparingLong(Refusal::getLastMs).reversed());
+        return ListRefusalsResponse.newBuilder()
+                .addAllRefusals(latestFirst.toList())
+                .build();
+    }
+
+    public Map<String, Quota> quotas(Caller caller) {
+        caller.authorize(ListQuotasRequest.getDefaultInstance());
+        return image().quotas();
+    }
+
+    public ListQuotasResponse listQuotas(Caller caller, ListQuotasRequest request) {
+        var response = ListQuotasResponse.newBuilder();
+        quotas(caller)
+                .forEach((principal, quota) -> response.addQuotasBuilder()
+                        .setPrincipal(principal)
+                        .setProduceBytesPerSecond(quota.produce())
+                        .setConsumeBytesPerSecond(quota.consume()));
+        return response.build();
+    }
+
+    public CompletableFuture<SetQuotaResponse> setQuota(Caller caller, SetQuotaRequest request) {
+        var quota = request.getQuota();
+        var change = new SetQuota(
+                quota.getPrincipal(),
+                quota.hasProduceBytesPerSecond()
+                        ? OptionalLong.of(quota.getProduceBytesPerSecond())
+                        : OptionalLong.empty(),
+                quota.hasConsumeBytesPerSecond()
+                        ? OptionalLong.of(quota.getConsumeBytesPerSecond())
+                        : OptionalLong.empty());
+        return quotaChanges(caller).submit(change).thenApply(done -> SetQuotaResponse.getDefaultInstance());
+    }
+
+    public Authorized<SetQuota, SetQuota> quotaChanges(Caller caller) {
+        return changes(caller, Operation.OPERATION_ALTER_CONFIGS);
+    }
+
+    public CompletableFuture<DescribeCertificatesResponse> describeCertificates(
+            Caller caller, DescribeCertificatesRequest request) {
+        caller.authorize(request);
+        MetadataImage image = context.image().get();
+        var own = ReadCertificateResponse.newBuilder()
+                .setCertificate(context.local().certificate())
+                .build();
+        return context.nodes()
+                .ofLiveNodes(image, ReadCertificateRequest.getDefaultInstance(), own)
+                .thenApply(responses -> {
+                    var all = DescribeCertificatesResponse.newBuilder()
+                            .addAllRevoked(image.security().revoked());
+                    for (int id : image.brokers().keySet()) {
+                        ReadCertificateResponse response = responses.get(id);
+                        if (response != null) {
+                            all.addNodes(response.getCertificate());
+                        } else {
+                            all.addNodesBuilder().setNodeId(id).setProblem("it does not answer");
+                        }
+                    }
+                    return all.build();
+                });
+    }
+
+    public CompletableFuture<RevokeCertificateResponse> revokeCertificate(
+            Caller caller, RevokeCertificateRequest request) {
+        caller.authorize(request);
+        String serial = request.getSerial();
+        return change(
+                caller,
+                new RevokeCertificate(serial),
+                "certificate " + serial,
+                RevokeCertificateResponse.getDefaultInstance());
+    }
+
+    /** The operation's result is the command that it has applied. */
+    private <C extends OfSecurity> Authorized<C, C> changes(Caller caller, Operation operation) {
+        caller.requireOnCluster(operation);
+        return context.onCallThread(command -> change(caller, command, command.toString(), command));
+    }
+
+    private <T> CompletableFuture<T> change(Caller caller, OfSecurity command, String auditText, T response) {
+        return Futures.withBrokerErrors(context.controllerFor(caller).change(command))
+                .thenApply(done -> {
+                    access.audit().changed(caller, auditText);
+                    return response;
+                });
+    }
+}

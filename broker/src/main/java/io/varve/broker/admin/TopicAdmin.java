@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.admin;
+
+import com.google.protobuf.ByteString;
+import io.varve.broker.data.PartitionQueries;
+import io.varve.broker.data.RecordDeletions;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.NewTopicSpec;
+import io.varve.metadata.image.CommandResult.TopicResult;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.machine.FeatureLevels;
+import io.varve.metadata.topic.KafkaConfigs;
+import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicNames;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.Uuids;
+import io.varve.proto.v1.CreatePartitionsRequest;
+import io.varve.proto.v1.CreatePartitionsResponse;
+import io.varve.proto.v1.CreatePartitionsResult;
+import io.varve.proto.v1.CreateTopicResult;
+import io.varve.proto.v1.CreateTopicsRequest;
+import io.varve.proto.v1.CreateTopicsResponse;
+import io.varve.proto.v1.DeleteRecordsRequest;
+import io.varve.proto.v1.DeleteRecordsResponse;
+import io.varve.proto.v1.DeleteRecordsResult;
+import io.varve.proto.v1.DeleteTopicResult;
+import io.varve.proto.v1.DeleteTopicsRequest;
+import io.varve.proto.v1.DeleteTopicsResponse;
+import io.varve.proto.v1.DescribeTopicsRequest;
+import io.varve.proto.v1.DescribeTopicsResponse;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.ListTopicsRequest;
+import io.varve.proto.v1.ListTopicsResponse;
+import io.varve.proto.v1.MorePartitions;
+import io.varve.proto.v1.NewTopic;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.RecordsToDelete;
+import io.varve.proto.v1.ReplicaAssignment;
+import io.varve.proto.v1.TopicListing;
+import io.varve.replication.Partition;
+import io.varve.replication.PartitionStatus;
+import io.varve.replication.Role;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Creates, deletes, extends and describes topics. {@link AdminOperations} states the contract. */
+public final class TopicAdmin {
+
+    private final AdminContext context;
+    private final PartitionQueries partitions;
+    private final RecordDeletions deletions;
+
+    TopicAdmin(AdminContext context, PartitionQueries partitions, RecordDeletions deletions) {
+        this.context = context;
+        this.partitions = partitions;
+        this.deletions = deletions;
+    }
+
+    public CompletableFuture<CreateTopicsResponse> createTopics(Caller caller, CreateTopicsRequest request) {
+        caller.authorize(request);
+        AdminErrors.requireItems("topics", request.getTopicsCount());
+        return creation(caller, request.getValidateOnly())
+                .submit(request.getTopicsList())
+                .thenApply(results ->
+                        CreateTopicsResponse.newBuilder().addAllResults(results).build());
+    }
+
+    public ItemBatch<NewTopic, CreateTopicResult> createEach(Caller caller, boolean validateOnly) {
+        return new ItemBatch<>(
+                caller,
+                Operation.OPERATION_CREATE,
+                creation(caller, validateOnly),
+                (topic, error) -> notCreated(topic.getName(), error));
+    }
+
+    Authorized<List<NewTopic>, List<CreateTopicResult>> creation(Caller caller, boolean validateOnly) {
+        return context.onCallThread(topics -> {
+            MetadataImage image = context.image().get();
+            List<NewTopicSpec> specs = topics.stream().map(this::spec).toList();
+            List<NewTopicSpec> valid = specs.stream()
+                    .filter(spec -> problem(image, spec).isEmpty())
+                    .toList();
+            var submitted = valid.isEmpty()
+                    ? CompletableFuture.completedFuture(List.<TopicResult>of())
+                    : context.controllerFor(caller).createTopics(valid, validateOnly);
+            return submitted.thenCompose(results -> context.whenApplied().thenApply(applied -> {
+                Iterator<TopicResult> next = results.iterator();
+                return specs.stream()
+                        .map(spec -> problem(image, spec)
+                                .map(error -> notCreated(spec.name(), error))
+                                .orElseGet(() -> created(next.next(), validateOnly)))
+                        .toList();
+            }));
+        });
+    }
+
+    private NewTopicSpec spec(NewTopic topic) {
+        Map<String, String> configs = new TreeMap<>(context.node().topicDefaults());
+        configs.putAll(topic.getConfigsMap());
+        configs.replaceAll(TopicConfigs::plain);
+        if (KafkaConfigs.flushLimit(configs).isPresent() && !topic.containsConfigs(TopicConfigs.DURABILITY)) {
+            configs.remove(TopicConfigs.DURABILITY); // A topic that asks for flushes overrides the node's default.
+        }
+        NewTopicSpec spec =
+                NewTopicSpec.of(topic.getName(), topic.getPartitions(), topic.getReplicationFactor(), configs);
+        return topic.getAssignmentsCount() == 0
+                ? spec
+                : spec.assigned(topic.getAssignmentsList().stream()
+                        .map(ReplicaAssignment::getReplicasList)
+                        .toList());
+    }
+
+    /** Why this node refuses the topic without asking the controller. */
+    private Optional<Error> problem(MetadataImage image, NewTopicSpec spec) {
+        return FeatureLevels.refusal(image, spec.name(), spec.configs())
+                .map(AdminErrors::of)
+                .or(() -> BatchLimit.problem(context.node().maxBatchBytes(), spec.name(), spec.configs()));
+    }
+
+    private static CreateTopicResult created(TopicResult result, boolean validateOnly) {
+        if (result.error().isPresent()) {
+            return notCreated(result.name(), AdminErrors.of(result.error().get()));
+        }
+        return CreateTopicResult.newBuilder()
+                .setName(result.name())
+                .setTopicId(validateOnly ? ByteString.EMPTY : Uuids.toBytes(result.topicId()))
+                .setPartitions(result.partitions())
+                .setReplicationFactor(result.replicationFactor())
+                .build();
+    }
+
+    private static CreateTopicResult notCreated(String name, Error error) {
+        return CreateTopicResult.newBuilder().setName(name).setError(error).build();
+    }
+
+    public CompletableFuture<DeleteTopicsResponse> deleteTopics(Caller caller, DeleteTopicsRequest request) {
+        caller.authorize(request);
+        AdminErrors.requireItems("names", request.getNamesCount());
+        return deletion(caller)
+                .submit(request.getNamesList())
+                .thenApply(results ->
+                        DeleteTopicsResponse.newBuilder().addAllResults(results).build());
+    }
+
+    public ItemBatch<String, DeleteTopicResult> deleteEach(Caller caller) {
+        return new ItemBatch<>(
+                caller,
+                Operation.OPERATION_DELETE,
+                deletion(caller),
+                (name, error) -> DeleteTopicResult.newBuilder()
+                        .setName(name)
+                        .setError(error)
+                        .build());
+    }
+
+    private Authorized<List<String>, List<DeleteTopicResult>> deletion(Caller caller) {
+        return context.onCallThread(names -> context.controllerFor(caller)
+                .deleteTopics(names)
+                .thenApply(results -> results.stream().map(TopicAdmin::deleted).toList()));
+    }
+
+    private static DeleteTopicResult deleted(TopicResult result) {
+        var deleted = DeleteTopicResult.newBuilder().setName(result.name());
+        result.error().map(AdminErrors::of).ifPresent(deleted::setError);
+        return deleted.build();
+    }
+
+    public CompletableFuture<CreatePartitionsResponse> createPartitions(
+            Caller caller, CreatePartitionsRequest request) {
+        caller.authorize(request);
+        AdminErrors.requireItems("topics", request.getTopicsCount());
+        return extension(caller, request.getValidateOnly())
+                .submit(request.getTopicsList())
+                .thenApply(results -> CreatePartitionsResponse.newBuilder()
+                        .addAllResults(results)
+                        .build());
+    }
+
+    public ItemBatch<MorePartitions, CreatePartitionsResult> extendEach(Caller caller, boolean validateOnly) {
+        return new ItemBatch<>(
+                caller, Operation.OPERATION_ALTER, extension(caller, validateOnly), TopicAdmin::notExtended);
+    }
+
+    private Authorized<List<MorePartitions>, List<CreatePartitionsResult>> extension(
+            Caller caller, boolean validateOnly) {
+        return context.onCallThread(topics -> Futures.all(topics.stream()
+                        .map(topic -> extend(caller, topic, validateOnly))
+                        .toList())
+                .thenCompose(results -> context.whenApplied().thenApply(applied -> results)));
+    }
+
+    /** Never fails. */
+    private CompletableFuture<CreatePartitionsResult> extend(
+            Caller caller, MorePartitions topic, boolean validateOnly) {
+        if (TopicNames.isReserved(topic.getName())) {
+            String message =
+                    "topic " + topic.getName() + " belongs to the cluster itself, which counts on its partitions";
+            return CompletableFuture.completedFuture(
+                    notExtended(topic, ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION, message)));
+        }
+        List<List<Integer>> assignments = topic.getAssignmentsList().stream()
+                .map(ReplicaAssignment::getReplicasList)
+                .toList();
+        return context.controllerFor(caller)
+                .createPartitions(topic.getName(), topic.getPartitions(), assignments, validateOnly)
+                .thenApply(done -> {
+                    var result = CreatePartitionsResult.newBuilder().setName(topic.getName());
+                    done.error().map(AdminErrors::of).ifPresent(result::setError);
+                    return result.setPartitions(done.partitions()).build();
+                })
+                .exceptionally(failure -> notExtended(topic, BrokerException.errorOf(failure)));
+    }
+
+    private static CreatePartitionsResult notExtended(MorePartitions topic, Error error) {
+        return CreatePartitionsResult.newBuilder()
+                .setName(topic.getName())
+                .setError(error)
+                .build();
+    }
+
+    public CompletableFuture<DeleteRecordsResponse> deleteRecords(Caller caller, DeleteRecordsRequest request) {
+        caller.authorize(request);
+        AdminErrors.requireItems("partitions", request.getPartitionsCount());
+        return deletions.delete(request, caller.timeLeft());
+    }
+
+    /** As in Kafka, this deletes only from partitions that this node leads, and refuses an offset above the high watermark. */
+    public ItemBatch<RecordsToDelete, DeleteRecordsResult> deleteRecordsOfEach(Caller caller) {
+        Authorized<List<RecordsToDelete>, List<DeleteRecordsResult>> delete = context.onCallThread(items ->
+                Futures.all(items.stream().map(item -> deleteHere(caller, item)).toList()));
+        return new ItemBatch<>(caller, Operation.OPERATION_DELETE, delete, TopicAdmin::notDeleted);
+    }
+
+    private CompletableFuture<DeleteRecordsResult> deleteHere(Caller caller, RecordsToDelete item) {
+        ErrorReason problem = problem(item);
+        if (problem != null) {
+            return CompletableFuture.completedFuture(notDeleted(item, ErrorReasons.error(problem, "")));
+        }
+        var request = DeleteRecordsRequest.newBuilder().addPartitions(item).build();
+        return deletions.delete(request, caller.timeLeft()).thenApply(response -> response.getResults(0));
+    }
+
+    private @Nullable ErrorReason problem(RecordsToDelete item) {
+        TopicImage topic = context.image().get().topic(item.getTopic()).orElse(null);
+        if (topic == null || topic.partition(item.getPartition()).isEmpty()) {
+            return ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION;
+        }
+        if (topic.internal()) {
+            return ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION;
+        }
+        if (!TopicConfigs.isDeleted(topic)) {
+            return ErrorReason.ERROR_REASON_POLICY_VIOLATION;
+        }
+        PartitionStatus status =
+                partitions.status(topic.id(), item.getPartition()).orElse(null);
+        if (status == null || status.state() != Role.LEADING) {
+            return ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER;
+        }
+        return item.getBeforeOffset() < Partition.HIGH_WATERMARK
+                        || item.getBeforeOffset() > status.positions().highWatermark()
+                ? ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE
+                : null;
+    }
+
+    private static DeleteRecordsResult notDeleted(RecordsToDelete item, Error error) {
+        return DeleteRecordsResult.newBuilder()
+                .setTopic(item.getTopic())
+                .setPartition(item.getPartition())
+                .setLogStartOffset(-1)
+                .setError(error)
+                .build();
+    }
+
+    public ListTopicsResponse listTopics(Caller caller, ListTopicsRequest request) {
+        var response = ListTopicsResponse.newBuilder();
+        MetadataQueries.visibleTopics(caller, context.image().get())
+                .filter(topic -> request.getIncludeInternal() || !topic.internal())
+                .forEach(topic -> response.addTopics(TopicListing.newBuilder()
+                        .setName(topic.name())
+                        .setTopicId(Uuids.toText(topic.id()))
+                        .setPartitions(topic.partitions().size())
+                        .setReplicationFactor(topic.replicationFactor())
+                        .setDurability(topic.durability().word())));
+        return response.build();
+    }
+
+    public CompletableFuture<DescribeTopicsResponse> describeTopics(Caller caller, DescribeTopicsRequest request) {
+        caller.authorize(request);
+        AdminErrors.requireItems("names", request.getNamesCount());
+        MetadataImage image = context.image().get();
+        TopicDescriptions descriptions = new TopicDescriptions(context.nodes());
+        return Futures.all(request.getNamesList().stream()
+                        .map(name -> descriptions.describe(image, name))
+                        .toList())
+                .thenApply(topics ->
+                        DescribeTopicsResponse.newBuilder().addAllTopics(topics).build());
+    }
+}

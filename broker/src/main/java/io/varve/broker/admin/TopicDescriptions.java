@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.admin;
+
+import io.varve.broker.error.Futures;
+import io.varve.broker.inspection.LeaderQueries;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.ConfigKey;
+import io.varve.metadata.topic.TopicConfigs;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.Uuids;
+import io.varve.proto.v1.ConfigEntry;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.LeaderView;
+import io.varve.proto.v1.PartitionDescription;
+import io.varve.proto.v1.TopicDescription;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/** Describes topics from the image and from the leaders of their partitions. <i>Thread-safe.</i> */
+final class TopicDescriptions {
+
+    private final LeaderQueries leaders;
+
+    TopicDescriptions(LeaderQueries leaders) {
+        this.leaders = leaders;
+    }
+
+    /** Never fails. A partition whose leader does not answer has only its metadata, and a status that gives the reason. */
+    CompletableFuture<TopicDescription> describe(MetadataImage image, String name) {
+        Optional<TopicImage> found = image.topic(name);
+        if (found.isEmpty()) {
+            return CompletableFuture.completedFuture(TopicDescription.newBuilder()
+                    .setName(name)
+                    .setError(AdminErrors.unknownTopic(name))
+                    .build());
+        }
+        TopicImage topic = found.get();
+        var description = TopicDescription.newBuilder()
+                .setName(topic.name())
+                .setTopicId(Uuids.toText(topic.id()))
+                .setReplicationFactor(topic.replicationFactor())
+                .setDurability(topic.durability().word());
+        topic.partitions().stream()
+                .mapToInt(PartitionImage::effectiveMinIsr)
+                .findFirst()
+                .ifPresent(description::setMinInsyncReplicas);
+        TopicConfigs.of(topic).stream()
+                .map(ConfigKey::name)
+                .forEach(config -> description.addConfigs(ConfigEntry.newBuilder()
+                        .setName(config)
+                        .setValue(TopicConfigs.value(topic, config))
+                        .setIsDefault(!topic.configs().containsKey(config))));
+        return Futures.all(topic.partitions().stream()
+                        .map(p -> describe(topic.id(), p))
+                        .toList())
+                .thenApply(
+                        partitions -> description.addAllPartitions(partitions).build());
+    }
+
+    private CompletableFuture<PartitionDescription> describe(UUID topicId, PartitionImage partition) {
+        var description = PartitionDescription.newBuilder()
+                .setPartition(partition.partition())
+                .setLeader(partition.leader())
+                .setLeaderEpoch(partition.leaderEpoch())
+                .setPartitionEpoch(partition.partitionEpoch())
+                .addAllReplicas(partition.replicas())
+                .addAllIsr(partition.isr())
+                .addAllElr(partition.elr());
+        if (!partition.hasLeader()) {
+            return CompletableFuture.completedFuture(description
+                    .setStatus(ErrorReasons.name(ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE))
+                    .build());
+        }
+        return leaders.partition(topicId, partition).thenApply(response -> {
+            LeaderView view = response.getView();
+            return description
+                    .setLogStartOffset(view.getLogStartOffset())
+                    .setHighWatermark(view.getHighWatermark())
+                    .setLogEndOffset(view.getLogEndOffset())
+                    .setFlushedEndOffset(view.getFlushedEndOffset())
+                    .setSizeBytes(view.getSizeBytes())
+                    .setStatus(
+                            response.hasError()
+                                    ? ErrorReasons.name(response.getError().getReason())
+                                    : view.getStatus())
+                    .build();
+        });
+    }
+}

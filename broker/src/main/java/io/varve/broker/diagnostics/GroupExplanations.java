@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.diagnostics;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.ClusterProblem;
+import io.varve.proto.v1.ExplainResponse;
+import io.varve.proto.v1.GroupDescription;
+import io.varve.proto.v1.GroupMember;
+import io.varve.proto.v1.GroupOffset;
+import io.varve.proto.v1.GroupState;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+
+/** Explains the state of a consumer group. */
+final class GroupExplanations {
+
+    private static final long UNKNOWN = -1;
+
+    private GroupExplanations() {}
+
+    /** @param group must include the lag of its offsets */
+    static ExplainResponse of(GroupDescription group) {
+        if (group.hasError()) {
+            throw new BrokerException(group.getError());
+        }
+        long lag = group.getOffsetsList().stream()
+                .mapToLong(GroupOffset::getLag)
+                .filter(records -> records > 0)
+                .sum();
+        long oldestMs = group.getOffsetsList().stream()
+                .mapToLong(GroupOffset::getLagMs)
+                .max()
+                .orElse(UNKNOWN);
+        String name = "group " + group.getGroup();
+        String state =
+                group.getState().name().substring("GROUP_STATE_".length()).toLowerCase(Locale.ROOT);
+        return ExplainResponse.newBuilder()
+                .setSummary("%s is %s: %d members, %d partitions, %d records to read"
+                        .formatted(name, state, group.getMembersCount(), group.getOffsetsCount(), lag))
+                .addAllProblems(problems(name, group, lag, oldestMs))
+                .addAllNotices(notices(name, group))
+                .build();
+    }
+
+    private static List<ClusterProblem> problems(String name, GroupDescription group, long lag, long oldestMs) {
+        List<ClusterProblem> problems = new ArrayList<>();
+        if (group.getMembersCount() == 0 && lag > 0) {
+            problems.add(problem(
+                    group,
+                    "GROUP_WITHOUT_MEMBERS",
+                    name + " has no members, and " + lag + " records wait for it",
+                    oldestMs,
+                    "start its consumers"));
+        }
+        group.getOffsetsList().stream()
+                .filter(GroupOffset::hasError)
+                .max(Comparator.comparing(at -> at.getError().getMessage()))
+                .ifPresent(at -> problems.add(problem(
+                        group,
+                        ErrorReasons.name(at.getError().getReason()),
+                        name + " cannot read " + at.getTopic() + ":" + at.getPartition() + ": "
+                                + at.getError().getMessage(),
+                        UNKNOWN,
+                        "`varve why " + at.getTopic() + ":" + at.getPartition() + "`")));
+        return problems;
+    }
+
+    private static List<ClusterProblem> notices(String name, GroupDescription group) {
+        List<ClusterProblem> notices = new ArrayList<>();
+        if (group.getState() == GroupState.GROUP_STATE_RECONCILING) {
+            group.getMembersList().stream()
+                    .filter(member -> !new HashSet<>(member.getTargetList()).containsAll(member.getAssignedList()))
+                    .findFirst()
+                    .ifPresent(member -> notices.add(problem(
+                            group,
+                            "GROUP_RECONCILING",
+                            name + " waits for " + label(member) + " to give up partitions that others are to read",
+                            UNKNOWN,
+                            "it does when it has committed, or loses them with its session")));
+        }
+        long idle = group.getMembersList().stream()
+                .filter(member -> member.getAssignedCount() == 0 && member.getTargetCount() == 0)
+                .count();
+        if (idle > 0) {
+            notices.add(problem(
+                    group,
+                    "MEMBERS_WITHOUT_PARTITIONS",
+                    idle + " of " + group.getMembersCount() + " members of " + name + " read nothing: there are only "
+                            + group.getOffsetsCount() + " partitions",
+                    UNKNOWN,
+                    "more partitions: `varve topic alter TOPIC --partitions N`"));
+        }
+        return notices;
+    }
+
+    private static String label(GroupMember member) {
+        return "member " + member.getClientId() + " at " + member.getHost();
+    }
+
+    private static ClusterProblem problem(
+            GroupDescription group, String reason, String message, long sinceMs, String next) {
+        return HealthCheck.problem(reason, "group=" + group.getGroup(), message, sinceMs, 0, next);
+    }
+}

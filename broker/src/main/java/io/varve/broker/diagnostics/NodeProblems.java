@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.diagnostics;
+
+import io.varve.proto.v1.ClusterProblem;
+import java.util.Optional;
+import java.util.Set;
+
+/** Turns the warnings of a node that still serves into problems and notices of the cluster. */
+public final class NodeProblems {
+
+    public static final String NO_ACLS = "security is on, but whoever is let in may do everything";
+
+    private static final String EXPIRING = "CERTIFICATE_EXPIRING";
+    private static final String UNPROTECTED = "UNPROTECTED";
+
+    /** {@link HealthCheck} finds these by itself. */
+    private static final Set<String> REPORTED_ELSEWHERE = Set.of("DISK_FULL", "DISK_NEARLY_FULL", "QUORUM_UNAVAILABLE");
+
+    private NodeProblems() {}
+
+    /** Returns empty for a warning that the health check reports in its own words. */
+    public static Optional<ClusterProblem> ofWarning(int nodeId, String reason, String message) {
+        String nextStep = switch (reason) {
+            case "DISK_LOST" -> "`varve quorum replace " + nodeId + "`";
+            case "CERTIFICATE_PROBLEM", EXPIRING -> "`varve cert status`";
+            default -> "see the log of node " + nodeId;
+        };
+        return REPORTED_ELSEWHERE.contains(reason)
+                ? Optional.empty()
+                : Optional.of(problem(nodeId, reason, message, nextStep));
+    }
+
+    /** A port without protection may be intended, but the operator should know of it. */
+    public static ClusterProblem unprotected(int nodeId, String port) {
+        return problem(
+                nodeId,
+                UNPROTECTED,
+                "whoever reaches its " + port + " may do everything",
+                "listen on loopback only, or set security: on (docs/security.md)");
+    }
+
+    public static ClusterProblem withoutAcls(int nodeId) {
+        return problem(nodeId, UNPROTECTED, NO_ACLS, "`varve acl mode enforce`");
+    }
+
+    /** A notice leaves the cluster healthy. */
+    static boolean isNotice(ClusterProblem problem) {
+        return problem.getReason().equals(UNPROTECTED) || problem.getReason().equals(EXPIRING);
+    }
+
+    private static ClusterProblem problem(int nodeId, String reason, String message, String nextStep) {
+        return HealthCheck.problem(reason, "broker=" + nodeId, "node " + nodeId + ": " + message, -1, 0, nextStep);
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.diagnostics;
+
+import io.varve.broker.admin.NodeListings;
+import io.varve.broker.admin.WaitReasons;
+import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.proto.v1.ClusterProblem;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reports the changes that an operator has started but not finished: reassignments, drains, decommissions and upgrades. */
+final class PendingChangeNotices {
+
+    private static final long UNKNOWN = -1;
+
+    private PendingChangeNotices() {}
+
+    /** @param commonLevel the highest feature level that all nodes support, or 0 if it is unknown */
+    static List<ClusterProblem> of(MetadataImage image, int commonLevel) {
+        List<ClusterProblem> notices = new ArrayList<>();
+        moves(image, notices);
+        image.brokers().values().forEach(broker -> duty(image, broker, notices));
+        if (commonLevel > image.featureLevel()) {
+            notices.add(HealthCheck.problem(
+                    "FEATURE_LEVEL",
+                    "",
+                    "every node understands feature level " + commonLevel + ", the cluster uses level "
+                            + image.featureLevel(),
+                    UNKNOWN,
+                    0,
+                    "when no node is to go back to the release before: `varve cluster upgrade`"));
+        }
+        return notices;
+    }
+
+    private static void moves(MetadataImage image, List<ClusterProblem> notices) {
+        List<PartitionImage> moving = image.topics().all().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .filter(p -> p.move().isPresent())
+                .toList();
+        if (moving.isEmpty()) {
+            return;
+        }
+        String waits = moving.stream()
+                                .map(p -> WaitReasons.ofMove(image, p))
+                                .distinct()
+                                .count()
+                        == 1
+                ? "; waits for " + WaitReasons.ofMove(image, moving.get(0))
+                : "";
+        notices.add(HealthCheck.problem(
+                "REASSIGNMENT",
+                "",
+                (moving.size() == 1 ? "1 partition is" : moving.size() + " partitions are")
+                        + " on the way to other nodes" + waits,
+                UNKNOWN,
+                moving.size(),
+                "`varve reassign status` shows how far, `varve reassign cancel` gives up"));
+    }
+
+    private static void duty(MetadataImage image, BrokerImage broker, List<ClusterProblem> notices) {
+        int id = broker.id();
+        switch (broker.duty()) {
+            case FOLLOW ->
+                notices.add(HealthCheck.problem(
+                        "BROKER_DRAINED",
+                        "broker=" + id,
+                        "node " + id + " is to lead nothing",
+                        UNKNOWN,
+                        NodeListings.count(image, p -> p.leader() == id),
+                        "ends when it starts again, or with `varve broker drain " + id + " --undo`"));
+            case LEAVE -> {
+                int left = NodeListings.count(image, p -> p.replicas().contains(id));
+                notices.add(HealthCheck.problem(
+                        "BROKER_LEAVING",
+                        "broker=" + id,
+                        "node " + id + " is to leave the cluster, and holds " + left + " partitions",
+                        UNKNOWN,
+                        left,
+                        "`varve broker remove " + id + "` goes on with it, `varve broker remove " + id
+                                + " --undo` keeps it"));
+            }
+            case ALL -> {}
+        }
+    }
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.group;
+
+import io.varve.broker.data.PartitionQueries;
+import io.varve.proto.v1.GroupDescription;
+import io.varve.proto.v1.GroupOffset;
+import io.varve.proto.v1.OffsetQuery;
+import io.varve.proto.v1.OffsetResult;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/** Computes the lag of groups in records and in time, by asking the leaders of their partitions. <i>Thread-safe.</i> */
+final class GroupLags {
+    private final PartitionQueries offsets;
+    private final LongSupplier clockMillis;
+
+    GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
+        this.offsets = offsets;
+        this.clockMillis = clockMillis;
+    }
+
+    /** Returns the same groups with the lag of each committed offset. */
+    CompletableFuture<List<GroupDescription>> fill(List<GroupDescription> groups, Duration timeout) {
+        List<GroupOffset> all = groups.stream()
+                .flatMap(group -> group.getOffsetsList().stream())
+                .toList();
+        List<OffsetQuery> ends = all.stream()
+                .flatMap(at -> Stream.of(
+                        query(at).setBeginning(true).build(),
+                        query(at).setEnd(true).build()))
+                .toList();
+        return offsets.find(ends, timeout)
+                .thenCompose(found -> {
+                    List<GroupOffset> counted = new ArrayList<>();
+                    for (int i = 0; i < all.size(); i++) {
+                        counted.add(counted(all.get(i), found.get(2 * i), found.get(2 * i + 1)));
+                    }
+                    return timed(counted, found, timeout);
+                })
+                .thenApply(timed -> {
+                    Iterator<GroupOffset> next = timed.iterator();
+                    return groups.stream()
+                            .map(group -> {
+                                GroupDescription.Builder filled =
+                                        group.toBuilder().clearOffsets();
+                                group.getOffsetsList().forEach(offset -> filled.addOffsets(next.next()));
+                                return filled.build();
+                            })
+                            .toList();
+                });
+    }
+
+    private static OffsetQuery.Builder query(GroupOffset at) {
+        return OffsetQuery.newBuilder().setTopic(at.getTopic()).setPartition(at.getPartition());
+    }
+
+    private static GroupOffset counted(GroupOffset at, OffsetResult beginning, OffsetResult end) {
+        if (beginning.hasError() || end.hasError()) {
+            return at.toBuilder()
+                    .setError(end.hasError() ? end.getError() : beginning.getError())
+                    .build();
+        }
+        // Records that retention has deleted do not count.
+        long next = Math.max(at.getCommitted(), beginning.getOffset());
+        long lag = Math.max(0, end.getOffset() - next);
+        return at.toBuilder()
+                .setEndOffset(end.getOffset())
+                .setLag(lag)
+                .setLagMs(lag == 0 ? 0 : -1)
+                .build();
+    }
+
+    private CompletableFuture<List<GroupOffset>> timed(
+            List<GroupOffset> counted, List<OffsetResult> ends, Duration timeout) {
+        List<Integer> behind = new ArrayList<>();
+        List<OffsetQuery> next = new ArrayList<>();
+        for (int i = 0; i < counted.size(); i++) {
+            GroupOffset at = counted.get(i);
+            if (at.getLag() > 0) {
+                behind.add(i);
+                next.add(query(at)
+                        .setOffset(Math.max(at.getCommitted(), ends.get(2 * i).getOffset()))
+                        .build());
+            }
+        }
+        if (behind.isEmpty()) {
+            return CompletableFuture.completedFuture(counted);
+        }
+        return offsets.find(next, timeout).thenApply(records -> {
+            List<GroupOffset> timed = new ArrayList<>(counted);
+            for (int k = 0; k < behind.size(); k++) {
+                OffsetResult record = records.get(k);
+                if (!record.hasError() && record.getTimestampMs() >= 0) {
+                    int i = behind.get(k);
+                    long waited = Math.max(0, clockMillis.getAsLong() - record.getTimestampMs());
+                    timed.set(i, counted.get(i).toBuilder().setLagMs(waited).build());
+                }
+            }
+            return timed;
+        });
+    }
+}

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.group;
+
+import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.data.PartitionQueries;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
+import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.security.Caller;
+import io.varve.group.GroupCoordinator;
+import io.varve.proto.internal.v1.ForwardGroupCallResponse;
+import io.varve.proto.v1.CommitOffsetsRequest;
+import io.varve.proto.v1.CommitOffsetsResponse;
+import io.varve.proto.v1.DeleteGroupsRequest;
+import io.varve.proto.v1.DeleteGroupsResponse;
+import io.varve.proto.v1.DeleteOffsetsRequest;
+import io.varve.proto.v1.DeleteOffsetsResponse;
+import io.varve.proto.v1.DescribeGroupsRequest;
+import io.varve.proto.v1.DescribeGroupsResponse;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.FetchOffsetsRequest;
+import io.varve.proto.v1.FetchOffsetsResponse;
+import io.varve.proto.v1.GroupListing;
+import io.varve.proto.v1.HeartbeatRequest;
+import io.varve.proto.v1.HeartbeatResponse;
+import io.varve.proto.v1.ListGroupsRequest;
+import io.varve.proto.v1.ListGroupsResponse;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.RemoveMembersRequest;
+import io.varve.proto.v1.RemoveMembersResponse;
+import io.varve.proto.v1.ResetOffsetsRequest;
+import io.varve.proto.v1.ResetOffsetsResponse;
+import io.varve.proto.v1.Resource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * The operations on consumer groups. Each takes the {@link Caller} and authorizes it. <i>Thread-safe</i>; no method blocks.
+ *
+ * <p>A method throws a {@link BrokerException} if it refuses before it starts; after that, its future fails with one. A {@code varve.v1}
+ * request is refused as a whole if one name in it is denied, and is forwarded to the group's coordinator. Futures may complete on the
+ * coordinator's loop, which all groups share, so encode their results elsewhere.
+ */
+public final class GroupOperations {
+
+    private final LocalGroups local;
+    private final InternalTopicCreator creator;
+    private final GroupRouter router;
+    private final GroupLags lags;
+    private final OffsetResets resets;
+
+    public GroupOperations(
+            LocalGroups local,
+            InternalTopicCreator creator,
+            PeerCalls peers,
+            PartitionLookup lookup,
+            PartitionQueries offsets) {
+        this.local = local;
+        this.creator = creator;
+        this.router = new GroupRouter(local, creator, peers);
+        this.lags = new GroupLags(offsets, System::currentTimeMillis);
+        this.resets = new OffsetResets(router, lookup, offsets);
+    }
+
+    public CompletableFuture<HeartbeatResponse> heartbeat(Caller caller, HeartbeatRequest request) {
+        caller.authorize(request);
+        return router.toCoordinator(caller, request.getGroup(), request, call -> call.setHeartbeat(request))
+                .thenApply(ForwardGroupCallResponse::getHeartbeat);
+    }
+
+    public CompletableFuture<CommitOffsetsResponse> commitOffsets(Caller caller, CommitOffsetsRequest request) {
+        caller.authorize(request);
+        return router.commit(caller, request);
+    }
+
+    public CompletableFuture<FetchOffsetsResponse> fetchOffsets(Caller caller, FetchOffsetsRequest request) {
+        caller.authorize(request);
+        return router.toCoordinator(caller, request.getGroup(), request, call -> call.setFetchOffsets(request))
+                .thenApply(response -> new VisibleTopics(caller).of(response.getFetchOffsets()));
+    }
+
+    public CompletableFuture<ResetOffsetsResponse> resetOffsets(Caller caller, ResetOffsetsRequest request) {
+        caller.authorize(request);
+        return resets.reset(caller, request);
+    }
+
+    public CompletableFuture<DeleteOffsetsResponse> deleteOffsets(Caller caller, DeleteOffsetsRequest request) {
+        caller.authorize(request);
+        return router.toCoordinator(caller, request.getGroup(), request, call -> call.setDeleteOffsets(request))
+                .thenApply(ForwardGroupCallResponse::getDeleteOffsets);
+    }
+
+    public CompletableFuture<RemoveMembersResponse> removeMembers(Caller caller, RemoveMembersRequest request) {
+        caller.authorize(request);
+        return router.toCoordinator(caller, request.getGroup(), request, call -> call.setRemoveMembers(request))
+                .thenApply(ForwardGroupCallResponse::getRemoveMembers);
+    }
+
+    public CompletableFuture<ListGroupsResponse> listGroups(Caller caller, ListGroupsRequest request) {
+        return router.list(caller, request).thenApply(parts -> {
+            var response = ListGroupsResponse.newBuilder();
+            parts.forEach(part -> response.addAllErrors(part.getErrorsList()));
+            parts.stream()
+                    .flatMap(part -> part.getGroupsList().stream())
+                    .filter(group -> caller.seesGroup(group.getGroup()))
+                    .sorted(Comparator.comparing(GroupListing::getGroup))
+                    .forEach(response::addGroups);
+            return response.build();
+        });
+    }
+
+    public CompletableFuture<DescribeGroupsResponse> describeGroups(Caller caller, DescribeGroupsRequest request) {
+        caller.authorize(request);
+        return router.describe(caller, request)
+                .thenApply(groups ->
+                        groups.stream().map(new VisibleTopics(caller)::of).toList())
+                .thenCompose(groups -> request.getIncludeLag()
+                        ? lags.fill(groups, caller.timeLeft())
+                        : CompletableFuture.completedFuture(groups))
+                .thenApply(groups ->
+                        DescribeGroupsResponse.newBuilder().addAllGroups(groups).build());
+    }
+
+    public CompletableFuture<DeleteGroupsResponse> deleteGroups(Caller caller, DeleteGroupsRequest request) {
+        caller.authorize(request);
+        return router.delete(caller, request)
+                .thenApply(results ->
+                        DeleteGroupsResponse.newBuilder().addAllResults(results).build());
+    }
+
+    /** Opens a member's session, which is never forwarded. The callbacks run on the coordinator's loop, and must only enqueue. */
+    public GroupSession session(Caller caller, Consumer<HeartbeatResponse> onHeartbeat, Consumer<Error> onEnd) {
+        return new GroupSession(local, creator, caller, onHeartbeat, onEnd);
+    }
+
+    // Kafka's clients find the coordinator themselves, and their requests are Kafka's own messages. A handler therefore
+    // gets this node's
+    // coordinator after the ACL check, and calls it directly, for that group and request only.
+
+    /** Creates the offsets topic if it is missing. The future has the id of the coordinator, or 0 if there is none, and never fails. */
+    public CompletableFuture<Integer> findCoordinator(Caller caller, String group) {
+        caller.require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_GROUP, group);
+        return creator.ready().handle((ready, failure) -> local.topic.coordinatorOf(group));
+    }
+
+    /** For joining, leaving, heartbeats and commits. */
+    public GroupCoordinator forMember(Caller caller, String group) {
+        return coordinator(caller, Operation.OPERATION_READ, group);
+    }
+
+    /** As {@link #forMember}, for a member that subscribes to these topics. */
+    public GroupCoordinator forSubscriber(Caller caller, String group, List<String> topics) {
+        GroupCoordinator coordinator = forMember(caller, group);
+        topics.stream()
+                .distinct()
+                .forEach(topic -> caller.require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic));
+        return coordinator;
+    }
+
+    /** For describing the group and fetching its offsets. */
+    public GroupCoordinator forDescribe(Caller caller, String group) {
+        return coordinator(caller, Operation.OPERATION_DESCRIBE, group);
+    }
+
+    /** For deleting the group or its offsets. */
+    public GroupCoordinator forDelete(Caller caller, String group) {
+        return coordinator(caller, Operation.OPERATION_DELETE, group);
+    }
+
+    private GroupCoordinator coordinator(Caller caller, Operation operation, String group) {
+        caller.require(operation, Resource.RESOURCE_GROUP, group);
+        return local.coordinator;
+    }
+
+    /** Whether the caller may commit and delete offsets of this topic. A denial is audited. */
+    public boolean mayChangeOffsets(Caller caller, String topic) {
+        return caller.may(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic);
+    }
+
+    /** Lists each shard that this node leads, and keeps the groups that the caller may describe. The future fails as {@code list} does. */
+    public <G> CompletableFuture<List<G>> listLocal(
+            Caller caller,
+            BiFunction<GroupCoordinator, Integer, CompletableFuture<List<G>>> list,
+            Function<G, String> id) {
+        return Futures.all(local.ledShards()
+                        .mapToObj(shard -> list.apply(local.coordinator, shard))
+                        .toList())
+                .thenApply(shards -> shards.stream()
+                        .flatMap(List::stream)
+                        .filter(group -> caller.seesGroup(id.apply(group)))
+                        .toList());
+    }
+}

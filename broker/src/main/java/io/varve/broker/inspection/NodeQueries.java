@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.inspection;
+
+import com.google.protobuf.Message;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
+import io.varve.broker.peer.PeerCalls;
+import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.InspectDiskRequest;
+import io.varve.proto.internal.v1.InspectDiskResponse;
+import io.varve.proto.internal.v1.InspectPartitionRequest;
+import io.varve.proto.internal.v1.InspectPartitionResponse;
+import io.varve.proto.internal.v1.InspectQuorumRequest;
+import io.varve.proto.internal.v1.InspectQuorumResponse;
+import io.varve.proto.internal.v1.ReadSettingsRequest;
+import io.varve.proto.internal.v1.ReadSettingsResponse;
+import io.varve.proto.v1.ConfigValue;
+import io.varve.proto.v1.DescribeQuorumResponse;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
+import io.varve.proto.v1.QuorumMemberState;
+import io.varve.transport.CallFailure;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
+
+/** Queries this node directly, and other nodes through their peer ports. Futures complete on any thread. <i>Thread-safe.</i> */
+public final class NodeQueries implements LeaderQueries {
+
+    /** An operator wants a quick answer, so a node that takes longer is reported as silent. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /** A node that takes longer is listed without its report. The health check finds its real problem elsewhere. */
+    private static final Duration REPORT_TIMEOUT = Duration.ofMillis(500);
+
+    private final int nodeId;
+    private final LocalNodeState local;
+    private final PeerCalls peers;
+
+    public NodeQueries(int nodeId, LocalNodeState local, PeerCalls peers) {
+        this.nodeId = nodeId;
+        this.local = local;
+        this.peers = peers;
+    }
+
+    /** The quorum as its leader sees it. If the leader does not answer, the response has an error and another voter's view. */
+    public CompletableFuture<DescribeQuorumResponse> quorum() {
+        Set<Integer> voters = local.voters();
+        // This node may be listed as a voter before it knows of its vote, or after it has lost it.
+        List<Integer> others = voters.stream().filter(voter -> voter != nodeId).toList();
+        CompletableFuture<DescribeQuorumResponse> seen = voters.contains(nodeId)
+                ? local.quorum()
+                        .exceptionallyCompose(failure ->
+                                others.isEmpty() ? CompletableFuture.failedFuture(failure) : firstAnswer(others))
+                : firstAnswer(others);
+        return Futures.withBrokerErrors(seen).thenCompose(view -> {
+            int leader = view.getLeader();
+            if (leader == 0 || isFromLeader(view)) {
+                return CompletableFuture.completedFuture(view);
+            }
+            return inspectQuorum(leader)
+                    .exceptionally(failure -> view.toBuilder()
+                            .setError(unanswered(leader, "the leader of the metadata quorum", failure))
+                            .build());
+        });
+    }
+
+    /** Only the leader tracks contact times, and it always counts itself as reachable. */
+    private static boolean isFromLeader(DescribeQuorumResponse quorum) {
+        return quorum.getMembersList().stream()
+                .anyMatch(member -> member.getNodeId() == quorum.getLeader()
+                        && member.getState() == QuorumMemberState.QUORUM_MEMBER_STATE_REACHABLE);
+    }
+
+    private CompletableFuture<DescribeQuorumResponse> firstAnswer(List<Integer> voters) {
+        int voter = voters.get(0);
+        return inspectQuorum(voter)
+                .exceptionallyCompose(failure -> voters.size() > 1
+                        ? firstAnswer(voters.subList(1, voters.size()))
+                        : CompletableFuture.completedFuture(DescribeQuorumResponse.newBuilder()
+                                .setError(unanswered(voter, "a voter of the metadata quorum", failure))
+                                .build()));
+    }
+
+    private CompletableFuture<DescribeQuorumResponse> inspectQuorum(int node) {
+        return peers.call(node, InspectQuorumRequest.getDefaultInstance(), InspectQuorumResponse.class, TIMEOUT)
+                .thenApply(InspectQuorumResponse::getQuorum);
+    }
+
+    @Override
+    public CompletableFuture<InspectPartitionResponse> partition(UUID topicId, PartitionImage partition) {
+        int leader = partition.leader();
+        if (leader == nodeId) {
+            return local.partition(topicId, partition.partition());
+        }
+        InspectPartitionRequest request = InspectPartitionRequest.newBuilder()
+                .setTopicId(Uuids.toBytes(topicId))
+                .setPartition(partition.partition())
+                .build();
+        return peers.call(leader, request, InspectPartitionResponse.class, TIMEOUT)
+                .exceptionally(failure -> LeaderDescriptions.missing(
+                        unanswered(leader, "the leader of partition " + partition.partition(), failure)));
+    }
+
+    /** The settings that a node was started with. Fails with NETWORK_EXCEPTION if the node does not answer. */
+    public CompletableFuture<List<ConfigValue>> settings(int node) {
+        if (node == nodeId) {
+            return CompletableFuture.completedFuture(local.settings());
+        }
+        return peers.call(node, ReadSettingsRequest.getDefaultInstance(), ReadSettingsResponse.class, TIMEOUT)
+                .thenApply(ReadSettingsResponse::getConfigsList)
+                .exceptionally(failure -> {
+                    throw new BrokerException(silent(node, "node " + node + " does not tell its settings", failure));
+                });
+    }
+
+    /** The reports of the nodes that answer, by node id. A node whose directory failed is fenced, but still reports. Never fails. */
+    public CompletableFuture<Map<Integer, InspectDiskResponse>> reports(MetadataImage image) {
+        return fanOut(
+                image,
+                node -> !node.fenced() || node.liveness().directoryOffline(),
+                InspectDiskRequest.getDefaultInstance(),
+                REPORT_TIMEOUT,
+                local.report());
+    }
+
+    /** Sends the request to all live nodes, and returns the responses by node id, with {@code own} for this node. Never fails. */
+    public <R extends Message> CompletableFuture<Map<Integer, R>> ofLiveNodes(
+            MetadataImage image, Message request, R own) {
+        return fanOut(image, node -> node.id() == nodeId || !node.fenced(), request, TIMEOUT, own);
+    }
+
+    private <R extends Message> CompletableFuture<Map<Integer, R>> fanOut(
+            MetadataImage image, Predicate<BrokerImage> filter, Message request, Duration timeout, R own) {
+        @SuppressWarnings("unchecked") // Generated messages are final classes.
+        Class<R> type = (Class<R>) own.getClass();
+        Map<Integer, R> responses = new ConcurrentSkipListMap<>();
+        List<CompletableFuture<Void>> calls = image.brokers().values().stream()
+                .filter(filter)
+                .map(BrokerImage::id)
+                .map(id -> (id == nodeId
+                                ? CompletableFuture.completedFuture(own)
+                                : peers.call(id, request, type, timeout))
+                        .thenAccept(response -> responses.put(id, response)))
+                .toList();
+        return Futures.all(calls).handle((done, ignored) -> responses);
+    }
+
+    private static Error unanswered(int node, String role, Throwable failure) {
+        return silent(node, "node %d, %s, does not tell this node about it".formatted(node, role), failure);
+    }
+
+    private static Error silent(int node, String message, Throwable failure) {
+        Throwable cause = BrokerException.unwrap(failure);
+        return ErrorReasons.error(
+                ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
+                message + ": " + (cause.getCause() == null ? cause.getMessage() : CallFailure.text(cause.getCause())),
+                "varve broker list shows whether it is alive",
+                Outcome.OUTCOME_NOT_APPLIED,
+                Map.of("broker", Integer.toString(node)));
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.security;
+
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Message;
+import io.varve.proto.v1.Authorization;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Options;
+import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.Scope;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** The permissions that a {@code varve.v1} request needs, read from the options of its RPC and of its fields. <i>Immutable.</i> */
+public final class RequestAuthorization {
+
+    private static final Map<Descriptor, RequestAuthorization> BY_REQUEST =
+            new ConcurrentHashMap<>(); // one entry per RPC
+
+    private final Authorization declared;
+    private final NamedResources names;
+
+    private RequestAuthorization(Descriptor request) {
+        declared = request.getFile().getServices().stream()
+                .flatMap(service -> service.getMethods().stream())
+                .filter(method -> method.getInputType().equals(request))
+                .map(method -> method.getOptions().getExtension(Options.authorization))
+                .findFirst()
+                .orElse(Authorization.getDefaultInstance());
+        names = new NamedResources(request);
+        boolean isDecided = declared.getScope() != Scope.SCOPE_UNSPECIFIED
+                || declared.getResource() == Resource.RESOURCE_CLUSTER
+                || names.kinds().contains(declared.getResource());
+        if (declared.getResource() == Resource.RESOURCE_UNSPECIFIED
+                || declared.getOperation() == Operation.OPERATION_UNSPECIFIED
+                || !isDecided) {
+            throw new IllegalStateException("the method of " + request.getFullName()
+                    + " declares no authorization, or names nothing that it is for");
+        }
+    }
+
+    /** @throws IllegalStateException if the request's RPC declares no authorization, or the request names no resource of its type */
+    public static RequestAuthorization of(Descriptor request) {
+        return BY_REQUEST.computeIfAbsent(request, RequestAuthorization::new);
+    }
+
+    public Scope scope() {
+        return declared.getScope();
+    }
+
+    void check(Caller caller, Message request) {
+        if (scope() != Scope.SCOPE_UNSPECIFIED) {
+            throw new IllegalArgumentException(request.getDescriptorForType().getName() + " has " + scope()
+                    + ", so it is not authorized as a whole");
+        }
+        if (declared.getResource() == Resource.RESOURCE_CLUSTER) {
+            caller.requireOnCluster(declared.getOperation());
+        }
+        names.each(request, (resource, name) -> {
+            Operation operation = resource == declared.getResource() ? declared.getOperation() : declared.getOnTopics();
+            if (operation != Operation.OPERATION_UNSPECIFIED) {
+                caller.require(operation, resource, name);
+            }
+        });
+    }
+}

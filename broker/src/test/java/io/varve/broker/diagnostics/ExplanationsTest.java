@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.diagnostics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.varve.broker.admin.PartitionDescriptions;
+import io.varve.broker.fixture.TestImage;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.internal.v1.InspectPartitionResponse;
+import io.varve.proto.v1.DescribeClusterResponse;
+import io.varve.proto.v1.DescribeQuorumResponse;
+import io.varve.proto.v1.ExplainResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class ExplanationsTest {
+
+    private static final List<Integer> ALL = List.of(1, 2, 3);
+    private final MetadataImage image = new TestImage()
+            .nodes(1, 2, 3, 4)
+            .node(5, true)
+            .topic("orders")
+            .partition("orders", 1, ALL, ALL)
+            .moving("orders", 1, ALL, List.of(1, 2, 4), ALL)
+            .moving("orders", 1, ALL, List.of(1, 2, 5), ALL)
+            .partition("orders", 1, List.of(1, 2, 5), List.of(1, 2))
+            .partition("orders", 0, List.of(5, 3), List.of())
+            .get();
+
+    @Test
+    void shouldNotCallAPartitionUnderReplicatedForWhatAMoveAdds() {
+        DescribeClusterResponse health = new HealthCheck(image, new FencedNodeTracker(() -> image, () -> 0), Map.of())
+                .describe("id", 1, DescribeQuorumResponse.getDefaultInstance());
+
+        assertThat(health.getPartitions().getUnderReplicated()).isEqualTo(2);
+        assertThat(health.getNoticesList())
+                .filteredOn(notice -> notice.getReason().equals("REASSIGNMENT"))
+                .singleElement()
+                .satisfies(notice -> assertThat(notice.getAffectedPartitions()).isEqualTo(2));
+    }
+
+    @Test
+    void shouldSayOfEachPartitionInTroubleWhoIsMissingAndWhatToDo() {
+        ExplainResponse answer = explain(OptionalInt.empty());
+
+        assertThat(answer.getSummary()).isEqualTo("orders has 5 partitions, 2 of them with something wrong");
+        assertThat(answer.getProblems(0).getMessage())
+                .contains("orders:3", "2 replicas in sync", "node 5 does not take part");
+        assertThat(answer.getProblems(0).getNextStep()).contains("varve why 5");
+        assertThat(answer.getProblems(1).getReason()).isEqualTo("LEADER_NOT_AVAILABLE");
+        assertThat(answer.getProblems(1).getMessage()).contains("no replica is known to hold every record");
+        assertThat(answer.getNoticesList()).hasSize(2);
+        assertThat(explain(OptionalInt.of(0)).getProblemsList()).isEmpty();
+        assertThat(explain(OptionalInt.of(0)).getSummary()).contains("led by node 1");
+        assertThatThrownBy(() -> explain(OptionalInt.of(9))).hasMessageContaining("0 to 4, not 9");
+    }
+
+    private ExplainResponse explain(OptionalInt partition) {
+        return new Explanations(
+                        new FencedNodeTracker(() -> image, () -> 0),
+                        new PartitionDescriptions((topic, any) ->
+                                CompletableFuture.completedFuture(InspectPartitionResponse.getDefaultInstance())))
+                .ofTopic(image, "orders", partition)
+                .join();
+    }
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.diagnostics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.ExplainResponse;
+import io.varve.proto.v1.GroupDescription;
+import io.varve.proto.v1.GroupMember;
+import io.varve.proto.v1.GroupOffset;
+import io.varve.proto.v1.GroupState;
+import io.varve.proto.v1.PartitionName;
+import org.junit.jupiter.api.Test;
+
+class GroupExplanationsTest {
+
+    private static final PartitionName FIRST =
+            PartitionName.newBuilder().setTopic("orders").build();
+
+    private static GroupDescription.Builder group(GroupState state) {
+        return GroupDescription.newBuilder()
+                .setGroup("billing")
+                .setState(state)
+                .addOffsets(
+                        GroupOffset.newBuilder().setTopic("orders").setLag(120).setLagMs(5_000));
+    }
+
+    private static GroupMember.Builder member() {
+        return GroupMember.newBuilder().setClientId("app").setHost("10.0.0.7");
+    }
+
+    @Test
+    void shouldSayThatRecordsWaitForAGroupWithoutMembers() {
+        ExplainResponse answer =
+                GroupExplanations.of(group(GroupState.GROUP_STATE_EMPTY).build());
+
+        assertThat(answer.getSummary()).contains("billing is empty", "120 records");
+        assertThat(answer.getProblemsList()).singleElement().satisfies(problem -> {
+            assertThat(problem.getSinceMs()).isEqualTo(5_000);
+            assertThat(problem.getNextStep()).contains("start its consumers");
+        });
+    }
+
+    @Test
+    void shouldNameTheMemberThatAllWaitForAndThoseWithNothingToRead() {
+        ExplainResponse answer = GroupExplanations.of(group(GroupState.GROUP_STATE_RECONCILING)
+                .addMembers(member().addAssigned(FIRST))
+                .addMembers(member())
+                .build());
+
+        assertThat(answer.getProblemsList()).isEmpty();
+        assertThat(answer.getNoticesList())
+                .extracting(notice -> notice.getReason())
+                .containsExactly("GROUP_RECONCILING", "MEMBERS_WITHOUT_PARTITIONS");
+        assertThat(answer.getNotices(0).getMessage()).contains("member app at 10.0.0.7");
+    }
+
+    @Test
+    void shouldFailForAGroupThatIsNotThere() {
+        GroupDescription missing = GroupDescription.newBuilder()
+                .setGroup("nobody")
+                .setError(ErrorReasons.error(ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND, "there is no group nobody"))
+                .build();
+
+        assertThatThrownBy(() -> GroupExplanations.of(missing)).hasMessageContaining("no group nobody");
+    }
+}

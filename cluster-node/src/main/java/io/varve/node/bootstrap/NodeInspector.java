@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.bootstrap;
+
+import io.varve.broker.diagnostics.NodeProblems;
+import io.varve.broker.inspection.LeaderDescriptions;
+import io.varve.broker.inspection.LocalNodeState;
+import io.varve.broker.inspection.QuorumDescriptions;
+import io.varve.metadata.MetadataRejection;
+import io.varve.node.config.NodeConfig;
+import io.varve.node.config.NodeSetting;
+import io.varve.node.health.NodeHealth;
+import io.varve.node.inspection.SettingDescriptions;
+import io.varve.node.metrics.NodeMetrics;
+import io.varve.node.partition.NodePartitions;
+import io.varve.node.upkeep.DiskWatch;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.InspectDiskResponse;
+import io.varve.proto.internal.v1.InspectPartitionResponse;
+import io.varve.proto.v1.ChangeVotersRequest;
+import io.varve.proto.v1.ChangeVotersResponse;
+import io.varve.proto.v1.ConfigKey;
+import io.varve.proto.v1.ConfigValue;
+import io.varve.proto.v1.DescribeQuorumResponse;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.NodeCertificate;
+import io.varve.proto.v1.NodeDisk;
+import io.varve.proto.v1.NodeDiskStatus;
+import io.varve.proto.v1.Outcome;
+import io.varve.replication.Partition;
+import io.varve.replication.Role;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/** Reads the state of this node's parts for the broker. <i>Thread-safe.</i> */
+final class NodeInspector implements LocalNodeState {
+
+    private final Foundation base;
+    private final NodeConfig config;
+    private final int nodeId;
+    private final NodePartitions partitions;
+    private final DiskWatch disk;
+    private final NodeHealth health;
+    private final NodeMetrics metrics;
+    private final List<ConfigValue> settings;
+
+    NodeInspector(
+            Foundation base,
+            NodePartitions partitions,
+            DiskWatch disk,
+            NodeHealth health,
+            NodeMetrics metrics,
+            List<NodeSetting> settings) {
+        this.base = base;
+        this.config = base.config();
+        this.nodeId = config.identity().id();
+        this.partitions = partitions;
+        this.disk = disk;
+        this.health = health;
+        this.metrics = metrics;
+        this.settings = SettingDescriptions.values(settings);
+    }
+
+    @Override
+    public Set<Integer> voters() {
+        return base.metadata().known().nodes();
+    }
+
+    @Override
+    public List<Integer> voterCandidates() {
+        return base.metadata().known().toAsk();
+    }
+
+    @Override
+    public CompletableFuture<DescribeQuorumResponse> quorum() {
+        return base.metadata()
+                .voter()
+                .map(own -> CompletableFuture.completedFuture(QuorumDescriptions.describe(own.state(), own.image())))
+                .orElseGet(() -> CompletableFuture.failedFuture(MetadataRejection.notApplied(
+                        ErrorReason.ERROR_REASON_NOT_CONTROLLER, "node %d does not vote".formatted(nodeId))));
+    }
+
+    @Override
+    public CompletableFuture<ChangeVotersResponse> changeVoters(ChangeVotersRequest request) {
+        return base.metadata().quorum().changes().ask(request);
+    }
+
+    @Override
+    public CompletableFuture<InspectPartitionResponse> partition(UUID topicId, int partition) {
+        return partitions
+                .table()
+                .find(topicId, partition)
+                .map(hosted -> describe(hosted.partition()))
+                .orElseGet(() -> CompletableFuture.completedFuture(LeaderDescriptions.missing(
+                        notLed("partition %d of topic %s".formatted(partition, Uuids.toText(topicId))))))
+                .exceptionally(failure -> LeaderDescriptions.missing(notLed("partition " + partition)));
+    }
+
+    private CompletableFuture<InspectPartitionResponse> describe(Partition partition) {
+        return partition.view().thenCombine(partition.epochs(), (view, epochs) -> {
+            Optional<String> status = status(view.status().state());
+            return status.map(word -> LeaderDescriptions.of(nodeId, view, epochs, word))
+                    .orElseGet(() -> LeaderDescriptions.missing(notLed("partition " + partition.name())));
+        });
+    }
+
+    /** Returns empty for a replica that is not the leader. */
+    private Optional<String> status(Role state) {
+        return switch (state) {
+            case LEADING -> Optional.of(disk.refusal() != null ? "DISK_FULL" : "ok");
+            case STARTING, DEPOSED -> Optional.of("LEADER_NOT_AVAILABLE");
+            case RESIGNED, FAILED -> Optional.of("KAFKA_STORAGE_ERROR");
+            case IDLE, CLOSED, FOLLOWING, TRUNCATING -> Optional.empty();
+        };
+    }
+
+    private Error notLed(String what) {
+        return ErrorReasons.error(
+                ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
+                "node %d does not lead %s yet, or no longer".formatted(nodeId, what),
+                "try again",
+                Outcome.OUTCOME_NOT_APPLIED,
+                Map.of());
+    }
+
+    @Override
+    public CompletableFuture<Void> whenApplied(long metadataIndex) {
+        return partitions.follower().whenApplied(metadataIndex);
+    }
+
+    @Override
+    public InspectDiskResponse report() {
+        var report = InspectDiskResponse.newBuilder().setDisk(describeDisk()).setTraffic(metrics.traffic());
+        health.warnings()
+                .forEach(warning -> NodeProblems.ofWarning(nodeId, warning.reason(), warning.message())
+                        .ifPresent(report::addProblems));
+        boolean enforcesAcls = base.access().control().isEnforcing();
+        if (config.network().security().isOn() && !enforcesAcls) {
+            report.addProblems(NodeProblems.withoutAcls(nodeId));
+        } else { // One unprotected port is enough to report.
+            config.network().unprotected(enforcesAcls).stream()
+                    .limit(1)
+                    .forEach(port -> report.addProblems(NodeProblems.unprotected(nodeId, port)));
+        }
+        return report.build();
+    }
+
+    private NodeDisk describeDisk() {
+        DiskWatch.Look look = disk.now();
+        return NodeDisk.newBuilder()
+                .setDirectory(config.storage().directory().toString())
+                .setStatus(
+                        switch (look.state()) {
+                            case OK -> NodeDiskStatus.NODE_DISK_STATUS_OK;
+                            case SOFT -> NodeDiskStatus.NODE_DISK_STATUS_NEARLY_FULL;
+                            case FULL -> NodeDiskStatus.NODE_DISK_STATUS_FULL;
+                            case OFFLINE -> NodeDiskStatus.NODE_DISK_STATUS_OFFLINE;
+                        })
+                .setFreeBytes(look.freeBytes())
+                .setSoftWatermarkBytes(disk.watermarks().softFreeBytes())
+                .setHardWatermarkBytes(disk.watermarks().hardFreeBytes())
+                .setMessage(look.message())
+                .build();
+    }
+
+    @Override
+    public List<ConfigValue> settings() {
+        return settings;
+    }
+
+    @Override
+    public List<ConfigKey> settingKeys() {
+        return SettingDescriptions.keys();
+    }
+
+    @Override
+    public NodeCertificate certificate() {
+        return base.access().certificate().describe();
+    }
+}

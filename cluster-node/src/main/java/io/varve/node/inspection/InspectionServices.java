@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.inspection;
+
+import io.grpc.BindableService;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
+import io.varve.broker.group.LocalGroups;
+import io.varve.broker.inspection.LocalNodeState;
+import io.varve.broker.security.Authentication;
+import io.varve.broker.security.Caller;
+import io.varve.broker.security.DenialLog;
+import io.varve.broker.security.Origin;
+import io.varve.grpc.call.ServiceBinder;
+import io.varve.node.peer.PeerListener;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.CertificateServiceGrpc;
+import io.varve.proto.internal.v1.ForwardGroupCallRequest;
+import io.varve.proto.internal.v1.GroupForwardServiceGrpc;
+import io.varve.proto.internal.v1.InspectQuorumResponse;
+import io.varve.proto.internal.v1.InspectionServiceGrpc;
+import io.varve.proto.internal.v1.ReadCertificateResponse;
+import io.varve.proto.internal.v1.ReadRefusalsResponse;
+import io.varve.proto.internal.v1.ReadSettingsResponse;
+import io.varve.proto.internal.v1.RefusalServiceGrpc;
+import io.varve.proto.internal.v1.SettingsServiceGrpc;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/** The peer services through which other nodes read this node's state, and forward their clients' group requests. */
+public final class InspectionServices {
+
+    private InspectionServices() {}
+
+    /** @param calls runs the work, because the threads of the peer port must not wait */
+    public static List<BindableService> of(LocalNodeState local, DenialLog denials, Executor calls) {
+        return List.of(
+                new ServiceBinder(InspectionServiceGrpc.getServiceDescriptor(), calls)
+                        .peer(
+                                InspectionServiceGrpc.getInspectQuorumMethod(),
+                                request -> CompletableFuture.completedFuture(local)
+                                        .thenComposeAsync(LocalNodeState::quorum, calls)
+                                        .thenApply(quorum -> InspectQuorumResponse.newBuilder()
+                                                .setQuorum(quorum)
+                                                .build()))
+                        .peer(
+                                InspectionServiceGrpc.getInspectPartitionMethod(),
+                                request -> CompletableFuture.completedFuture(request.getTopicId())
+                                        .thenComposeAsync(
+                                                id -> local.partition(Uuids.fromBytes(id), request.getPartition()),
+                                                calls))
+                        .peer(
+                                InspectionServiceGrpc.getInspectDiskMethod(),
+                                request -> CompletableFuture.completedFuture(local.report())),
+                simple(
+                        SettingsServiceGrpc.getServiceDescriptor(),
+                        SettingsServiceGrpc.getReadSettingsMethod(),
+                        calls,
+                        () -> ReadSettingsResponse.newBuilder()
+                                .addAllConfigs(local.settings())
+                                .build()),
+                simple(
+                        RefusalServiceGrpc.getServiceDescriptor(),
+                        RefusalServiceGrpc.getReadRefusalsMethod(),
+                        calls,
+                        () -> ReadRefusalsResponse.newBuilder()
+                                .addAllRefusals(denials.all())
+                                .build()),
+                simple(
+                        CertificateServiceGrpc.getServiceDescriptor(),
+                        CertificateServiceGrpc.getReadCertificateMethod(),
+                        calls,
+                        () -> ReadCertificateResponse.newBuilder()
+                                .setCertificate(local.certificate())
+                                .build()));
+    }
+
+    /** Binds a service whose only method has an empty request. */
+    private static <Q, A> BindableService simple(
+            ServiceDescriptor service, MethodDescriptor<Q, A> method, Executor calls, Supplier<A> response) {
+        return new ServiceBinder(service, calls)
+                .peer(method, request -> CompletableFuture.supplyAsync(response, calls));
+    }
+
+    public static BindableService ofGroups(LocalGroups groups, Authentication authentication, Executor calls) {
+        return new ServiceBinder(GroupForwardServiceGrpc.getServiceDescriptor(), calls)
+                .peer(GroupForwardServiceGrpc.getForwardGroupCallMethod(), request -> {
+                    Caller client = authentication.forwarded(
+                            request.getPrincipal(), new Origin(PeerListener.ENDPOINT, address(request)));
+                    return groups.call(client.during("", request.getClientId(), Caller.DEFAULT_TIMEOUT), request);
+                });
+    }
+
+    private static InetAddress address(ForwardGroupCallRequest request) {
+        try {
+            return InetAddress.getByAddress(request.getClientAddress().toByteArray());
+        } catch (UnknownHostException e) { // The address has neither 4 nor 16 bytes.
+            return InetAddress.getLoopbackAddress();
+        }
+    }
+}

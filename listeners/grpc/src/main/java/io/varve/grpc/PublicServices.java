@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.grpc;
+
+import io.grpc.BindableService;
+import io.grpc.ServerServiceDefinition;
+import io.netty.channel.EventLoopGroup;
+import io.varve.broker.Broker;
+import io.varve.grpc.control.ControlServices;
+import io.varve.grpc.data.DataServices;
+import io.varve.grpc.security.LoginGrpcService;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+
+/** All services of {@code varve.v1}. A node has one instance for its gRPC listeners and its console. <i>Thread-safe.</i> */
+public final class PublicServices {
+
+    private final Broker broker;
+    private final ControlServices control;
+    private final DataServices data;
+    private final List<ServerServiceDefinition> definitions;
+
+    /**
+     * @param workers the event loops of the connections
+     * @param calls runs unary calls, and encodes their responses
+     */
+    public PublicServices(Broker broker, EventLoopGroup workers, Executor calls) {
+        this.broker = broker;
+        control = new ControlServices(broker, workers, calls);
+        data = new DataServices(broker.data());
+        Stream<BindableService> others =
+                Stream.concat(control.services().stream(), Stream.of(new LoginGrpcService(broker.authentication())));
+        definitions = Stream.concat(others.map(BindableService::bindService), data.definitions().stream())
+                .toList();
+    }
+
+    public List<ServerServiceDefinition> definitions() {
+        return definitions;
+    }
+
+    /** Ends the streams, which would otherwise keep a stopping node waiting. */
+    public void endStreams() {
+        broker.watchers().close();
+        data.close();
+        control.close();
+    }
+}

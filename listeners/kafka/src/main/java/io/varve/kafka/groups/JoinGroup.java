@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.kafka.groups;
+
+import io.varve.broker.Broker;
+import io.varve.group.GroupCoordinator;
+import io.varve.group.machine.KafkaMembers;
+import io.varve.kafka.wire.Call;
+import io.varve.kafka.wire.Handler;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.JoinGroupResponse;
+
+/** Joins a group with the classic protocol. */
+public record JoinGroup(Broker broker) implements Handler<JoinGroupRequestData> {
+
+    /** A classic member chooses its own session timeout, within Kafka's default bounds. */
+    private static final int SESSION_MIN_MILLIS = 6000;
+
+    private static final int SESSION_MAX_MILLIS = 30 * 60 * 1000;
+
+    @Override
+    public void handle(Call call, JoinGroupRequestData request) {
+        GroupCoordinator groups = broker.groups().forMember(call.caller(), request.groupId());
+        GroupRequests.requireId(request.groupId());
+        int session = request.sessionTimeoutMs();
+        if (session < SESSION_MIN_MILLIS || session > SESSION_MAX_MILLIS) {
+            throw Errors.INVALID_SESSION_TIMEOUT.exception("group %s: session.timeout.ms is %d, not from %d to %d"
+                    .formatted(request.groupId(), session, SESSION_MIN_MILLIS, SESSION_MAX_MILLIS));
+        }
+        CompletableFuture<JoinGroupResponseData> answer = new CompletableFuture<>();
+        GroupRequests.failWith(
+                groups.write(request.groupId(), KafkaMembers.join(GroupRequests.caller(call), request, answer)),
+                answer);
+        call.answer(answer.thenApply(done -> new JoinGroupResponse(done, call.version()).data()));
+    }
+}

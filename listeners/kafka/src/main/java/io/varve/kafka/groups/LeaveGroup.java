@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.kafka.groups;
+
+import io.varve.broker.Broker;
+import io.varve.group.GroupCoordinator;
+import io.varve.group.machine.KafkaMembers;
+import io.varve.kafka.wire.Call;
+import io.varve.kafka.wire.Handler;
+import java.util.List;
+import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.LeaveGroupRequestData.MemberIdentity;
+import org.apache.kafka.common.requests.LeaveGroupResponse;
+
+/** Removes members from a group with the classic protocol. */
+public record LeaveGroup(Broker broker) implements Handler<LeaveGroupRequestData> {
+
+    @Override
+    public void handle(Call call, LeaveGroupRequestData request) {
+        GroupCoordinator groups = broker.groups().forMember(call.caller(), request.groupId());
+        GroupRequests.requireId(request.groupId());
+        LeaveGroupRequestData all = call.version() >= 3
+                ? request
+                : new LeaveGroupRequestData()
+                        .setGroupId(request.groupId())
+                        .setMembers(List.of(new MemberIdentity().setMemberId(request.memberId())));
+        call.answer(groups.write(request.groupId(), KafkaMembers.leave(GroupRequests.caller(call), all))
+                .thenApply(done -> new LeaveGroupResponse(done, call.version()).data()));
+    }
+}

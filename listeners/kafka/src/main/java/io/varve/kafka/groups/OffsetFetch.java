@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.kafka.groups;
+
+import io.varve.broker.Broker;
+import io.varve.broker.admin.MetadataQueries;
+import io.varve.group.GroupCoordinator;
+import io.varve.group.GroupSettings;
+import io.varve.group.machine.KafkaPositions;
+import io.varve.kafka.wire.Call;
+import io.varve.kafka.wire.Codes;
+import io.varve.kafka.wire.Handler;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.OffsetFetchResponse;
+
+/** Fetches committed offsets. */
+public record OffsetFetch(Broker broker) implements Handler<OffsetFetchRequestData> {
+
+    private static final short MANY_GROUPS = 8; // from this version on
+    private static final short WITH_IDS = 10; // from this version on
+
+    @Override
+    public void handle(Call call, OffsetFetchRequestData request) {
+        short version = call.version();
+        List<OffsetFetchRequestGroup> groups = version >= MANY_GROUPS ? request.groups() : List.of(onlyGroup(request));
+        // Where a version has no field for a group's error, it is repeated for every partition: some clients look
+        // nowhere else.
+        call.answer(GroupRequests.each(
+                        groups,
+                        group -> fetch(call, group),
+                        (group, error) -> OffsetFetchResponse.groupError(group, error, version))
+                .thenApply(results ->
+                        new OffsetFetchResponse.Builder(results).build(version).data()));
+    }
+
+    private CompletableFuture<OffsetFetchResponseGroup> fetch(Call call, OffsetFetchRequestGroup group) {
+        GroupCoordinator groups = broker.groups().forDescribe(call.caller(), group.groupId());
+        int shard = GroupSettings.partitionOf(group.groupId());
+        boolean byId = call.version() >= WITH_IDS;
+        if (group.topics() == null) {
+            return groups.read(shard, KafkaPositions.fetch(group, call.version(), byId))
+                    .thenApply(all -> visible(call, all));
+        }
+        List<OffsetFetchRequestTopics> allowed = new ArrayList<>();
+        List<OffsetFetchResponseTopics> denied = new ArrayList<>();
+        for (OffsetFetchRequestTopics topic : group.topics()) {
+            Optional<String> name = GroupRequests.topicName(broker, byId, topic.name(), topic.topicId());
+            if (name.isEmpty() || MetadataQueries.mayDescribe(call.caller(), name.get())) {
+                allowed.add(topic);
+            } else {
+                denied.add(KafkaPositions.refused(topic, Errors.TOPIC_AUTHORIZATION_FAILED));
+            }
+        }
+        OffsetFetchRequestGroup wanted = group.duplicate().setTopics(allowed);
+        return groups.read(shard, KafkaPositions.fetch(wanted, call.version(), byId))
+                .exceptionally(failure -> OffsetFetchResponse.groupError(wanted, Codes.error(failure), call.version()))
+                .thenApply(answer -> answer.setTopics(GroupRequests.concat(answer.topics(), denied)));
+    }
+
+    /** A client that asks for all offsets learns nothing of the topics that it may not describe. */
+    private OffsetFetchResponseGroup visible(Call call, OffsetFetchResponseGroup all) {
+        return all.setTopics(all.topics().stream()
+                .filter(topic -> {
+                    Optional<String> name =
+                            GroupRequests.topicName(broker, topic.name().isEmpty(), topic.name(), topic.topicId());
+                    return MetadataQueries.isVisible(call.caller(), name.orElse(""));
+                })
+                .toList());
+    }
+
+    private static OffsetFetchRequestGroup onlyGroup(OffsetFetchRequestData request) {
+        return new OffsetFetchRequestGroup()
+                .setGroupId(request.groupId())
+                .setTopics(
+                        request.topics() == null
+                                ? null
+                                : request.topics().stream()
+                                        .map(topic -> new OffsetFetchRequestTopics()
+                                                .setName(topic.name())
+                                                .setPartitionIndexes(topic.partitionIndexes()))
+                                        .toList());
+    }
+}
