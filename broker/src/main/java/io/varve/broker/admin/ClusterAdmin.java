@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Describes nodes, partitions and the metadata quorum, and changes voters and the feature level. {@link AdminOperations} states the contract. */
@@ -77,11 +78,12 @@ public final class ClusterAdmin {
                 .describe(context.image().get(), request.getTopic(), request.getPartition());
     }
 
-    public LogDirectory logDirectory(Caller caller) {
+    public LogDirectory logDirectory(Caller caller, Predicate<String> isWanted) {
         caller.requireOnCluster(Operation.OPERATION_DESCRIBE);
         SortedMap<String, List<ReplicaSize>> replicas = new TreeMap<>();
         for (TopicImage topic : context.image().get().topics().all()) {
-            for (int number = 0; number < topic.partitions().size(); number++) {
+            int count = isWanted.test(topic.name()) ? topic.partitions().size() : 0;
+            for (int number = 0; number < count; number++) {
                 PartitionStatus replica = partitions.status(topic.id(), number).orElse(null);
                 if (replica != null) {
                     var at = replica.positions();

@@ -19,15 +19,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Describes a partition from the image and from its leader. <i>Thread-safe.</i> */
-public final class PartitionDescriptions {
+public record PartitionDescriptions(LeaderQueries leaders) {
 
     private static final long UNKNOWN = -1;
-
-    private final LeaderQueries leaders;
-
-    public PartitionDescriptions(LeaderQueries leaders) {
-        this.leaders = leaders;
-    }
 
     public CompletableFuture<DescribePartitionResponse> describe(MetadataImage image, String topicName, int partition) {
         Optional<TopicImage> topic = image.topic(topicName);

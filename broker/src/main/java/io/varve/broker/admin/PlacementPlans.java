@@ -22,17 +22,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** Plans reassignments without applying them. <i>Thread-safe.</i> */
-final class PlacementPlans {
-
-    private final LeaderQueries leaders;
-    private final Executor calls;
-
-    /** @param calls runs the planner, which takes seconds on a large cluster; the leaders' responses arrive on event loops */
-    PlacementPlans(LeaderQueries leaders, Executor calls) {
-        this.leaders = leaders;
-        this.calls = calls;
-    }
+/**
+ * Plans reassignments without applying them. <i>Thread-safe.</i>
+ *
+ * @param calls runs the planner, which takes seconds on a large cluster; the leaders' responses arrive on event loops
+ */
+record PlacementPlans(LeaderQueries leaders, Executor calls) {
 
     /** @throws BrokerException if the request names an unknown topic or node */
     CompletableFuture<PlanReassignmentsResponse> plan(MetadataImage image, PlanReassignmentsRequest request) {

@@ -29,18 +29,12 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /** Starts, cancels and lists partition reassignments. <i>Thread-safe.</i> */
-final class Reassignments {
+record Reassignments(LeaderQueries leaders) {
 
     /** This many partitions fill less than half of the largest metadata command. */
     static final int MAX_PARTITIONS = 10_000;
 
     private static final long UNKNOWN = -1;
-
-    private final LeaderQueries leaders;
-
-    Reassignments(LeaderQueries leaders) {
-        this.leaders = leaders;
-    }
 
     static CompletableFuture<AlterReassignmentsResponse> alter(
             Controller controller, MetadataImage image, AlterReassignmentsRequest request) {

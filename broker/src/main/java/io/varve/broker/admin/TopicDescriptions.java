@@ -20,13 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /** Describes topics from the image and from the leaders of their partitions. <i>Thread-safe.</i> */
-final class TopicDescriptions {
-
-    private final LeaderQueries leaders;
-
-    TopicDescriptions(LeaderQueries leaders) {
-        this.leaders = leaders;
-    }
+record TopicDescriptions(LeaderQueries leaders) {
 
     /** Never fails. A partition whose leader does not answer has only its metadata, and a status that gives the reason. */
     CompletableFuture<TopicDescription> describe(MetadataImage image, String name) {

@@ -15,14 +15,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /** Computes the lag of groups in records and in time, by asking the leaders of their partitions. <i>Thread-safe.</i> */
-final class GroupLags {
-    private final PartitionQueries offsets;
-    private final LongSupplier clockMillis;
-
-    GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
-        this.offsets = offsets;
-        this.clockMillis = clockMillis;
-    }
+record GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
 
     /** Returns the same groups with the lag of each committed offset. */
     CompletableFuture<List<GroupDescription>> fill(List<GroupDescription> groups, Duration timeout) {

@@ -29,18 +29,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** Resets the committed offsets of a group that has no members. <i>Thread-safe.</i> */
-final class OffsetResets {
+record OffsetResets(GroupRouter groups, PartitionLookup lookup, PartitionQueries offsets) {
     private static final int QUERIES_EACH = 3;
-
-    private final GroupRouter groups;
-    private final PartitionLookup lookup;
-    private final PartitionQueries offsets;
-
-    OffsetResets(GroupRouter groups, PartitionLookup lookup, PartitionQueries offsets) {
-        this.groups = groups;
-        this.lookup = lookup;
-        this.offsets = offsets;
-    }
 
     CompletableFuture<ResetOffsetsResponse> reset(Caller caller, ResetOffsetsRequest request) {
         if (request.getResetsCount() == 0) {

@@ -95,6 +95,10 @@ class AutoTopicCreatorTest {
         assertThat(create("__transaction_state").get("__transaction_state"))
                 .isCompletedWithValue(ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION);
 
+        node.topicDefaults.put("retention.ms", "soon");
+        assertThat(create("orders").get("orders")).isCompletedWithValue(ErrorReason.ERROR_REASON_INVALID_CONFIG);
+
+        node.topicDefaults.clear();
         node.quorumLostAfter = 0;
         assertThat(create("orders").get("orders")).isCompletedWithValue(RETRY);
     }

@@ -74,20 +74,18 @@ public final class GrpcListener implements ClientListener {
         return server.getPort();
     }
 
-    /** Takes no new calls, and says so to whoever asks for its health. */
+    /** Also reports NOT_SERVING to health checks. */
     @Override
     public void drain() {
         health.enterTerminalState();
         server.shutdown();
     }
 
-    /** Waits for calls under way, at most so long. */
     @Override
     public void awaitIdle(long nanos) throws InterruptedException {
         server.awaitTermination(nanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Ends what is still under way. */
     @Override
     public void close() throws InterruptedException {
         server.shutdownNow();

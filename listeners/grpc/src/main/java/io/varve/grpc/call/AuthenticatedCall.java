@@ -37,7 +37,7 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         this.unchecked = unchecked;
     }
 
-    /** Returns what ends the watch. A single call is let finish: it may be the one that changes the password. */
+    /** Returns the action that stops watching the login. A unary call may finish, because it may be the one that changes the password. */
     Runnable watch() {
         return getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY
                 ? () -> {}

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps what happens to a call until somebody has been found who handles it. <i>Thread-safe.</i> */
+/** Buffers the events of a call until its handler has started. <i>Thread-safe.</i> */
 public final class DeferredListener<Q> extends Listener<Q> {
 
     private final List<Consumer<Listener<Q>>> events = new ArrayList<>(); // guarded by this

@@ -12,18 +12,10 @@ import io.varve.proto.v1.Error;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 
 /** Ends gRPC calls with the broker's responses and failures. */
 public final class Replies {
     private Replies() {}
-
-    /** Responds on the thread that completes the future, or fails the call at its deadline. */
-    public static <T> void send(CompletableFuture<T> response, StreamObserver<T> observer) {
-        long nanosLeft =
-                Objects.requireNonNull(CallContext.KEY.get()).peek().timeLeft().toNanos();
-        send(response.orTimeout(nanosLeft, TimeUnit.NANOSECONDS), observer, Runnable::run, () -> {});
-    }
 
     /**
      * Responds on an executor, for futures that complete on a thread that must not encode messages.

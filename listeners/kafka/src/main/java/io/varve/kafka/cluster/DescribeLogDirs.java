@@ -9,7 +9,6 @@ import io.varve.proto.v1.NodeDisk;
 import io.varve.proto.v1.NodeDiskStatus;
 import java.util.List;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
-import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
@@ -21,7 +20,10 @@ public record DescribeLogDirs(Broker broker) implements Handler<DescribeLogDirsR
 
     @Override
     public void handle(Call call, DescribeLogDirsRequestData request) {
-        ClusterAdmin.LogDirectory directory = broker.admin().cluster().logDirectory(call.caller());
+        var wanted = request.topics(); // null means all
+        ClusterAdmin.LogDirectory directory = broker.admin()
+                .cluster()
+                .logDirectory(call.caller(), topic -> wanted == null || wanted.find(topic) != null);
         NodeDisk disk = directory.disk();
         var result = new DescribeLogDirsResult().setLogDir(disk.getDirectory()).setUsableBytes(disk.getFreeBytes());
         if (disk.getStatus() == NodeDiskStatus.NODE_DISK_STATUS_OFFLINE) {
@@ -29,7 +31,8 @@ public record DescribeLogDirs(Broker broker) implements Handler<DescribeLogDirsR
         } else {
             directory.replicas().forEach((topic, replicas) -> {
                 List<DescribeLogDirsPartition> partitions = replicas.stream()
-                        .filter(replica -> isRequested(request, topic, replica.partition()))
+                        .filter(replica -> wanted == null
+                                || wanted.find(topic).partitions().contains(replica.partition()))
                         .map(DescribeLogDirs::encode)
                         .toList();
                 if (!partitions.isEmpty()) {
@@ -39,14 +42,6 @@ public record DescribeLogDirs(Broker broker) implements Handler<DescribeLogDirsR
             });
         }
         call.answer(new DescribeLogDirsResponseData().setResults(List.of(result)));
-    }
-
-    private static boolean isRequested(DescribeLogDirsRequestData request, String topic, int partition) {
-        if (request.topics() == null) {
-            return true;
-        }
-        DescribableLogDirTopic requested = request.topics().find(topic);
-        return requested != null && requested.partitions().contains(partition);
     }
 
     private static DescribeLogDirsPartition encode(ClusterAdmin.ReplicaSize replica) {

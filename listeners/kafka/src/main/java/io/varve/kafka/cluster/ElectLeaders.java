@@ -70,12 +70,10 @@ public record ElectLeaders(Broker broker) implements Handler<ElectLeadersRequest
     private static List<ReplicaElectionResult> byTopic(List<ElectionResult> results) {
         Map<String, List<PartitionResult>> topics = new TreeMap<>();
         for (ElectionResult result : results) {
-            PartitionResult answer =
-                    new PartitionResult().setPartitionId(result.getPartition()).setErrorMessage(null);
-            if (result.hasError()) {
-                answer.setErrorCode(Codes.of(result.getError()).code())
-                        .setErrorMessage(Codes.sentence(result.getError()));
-            }
+            PartitionResult answer = new PartitionResult()
+                    .setPartitionId(result.getPartition())
+                    .setErrorCode(Codes.code(result.getError()))
+                    .setErrorMessage(Codes.message(result.getError()));
             topics.computeIfAbsent(result.getTopic(), topic -> new ArrayList<>())
                     .add(answer);
         }

@@ -3,6 +3,7 @@ package io.varve.kafka.cluster;
 
 import io.varve.broker.Broker;
 import io.varve.broker.admin.MetadataQueries;
+import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
@@ -43,7 +44,7 @@ public record Metadata(Broker broker) implements Handler<MetadataRequestData> {
             call.answer(describe(call, request, created));
             return;
         }
-        call.answer(CompletableFuture.allOf(created.values().toArray(CompletableFuture[]::new))
+        call.answer(Futures.all(List.copyOf(created.values()))
                 .completeOnTimeout(null, CREATION_WAIT_SECONDS, TimeUnit.SECONDS)
                 .thenApplyAsync(none -> describe(call, request, created), call.connection()::execute));
     }
@@ -110,28 +111,25 @@ public record Metadata(Broker broker) implements Handler<MetadataRequestData> {
         boolean byId = !asked.topicId().equals(Uuid.ZERO_UUID); // Java's clients send an empty name with it
         Optional<TopicImage> found = byId ? image.topic(Ids.ours(asked.topicId())) : image.topic(name);
         String resolved = found.map(TopicImage::name).orElse(name);
-        if (!resolved.isEmpty() && !MetadataQueries.mayDescribe(call.caller(), resolved)) {
-            return new MetadataResponseTopic()
-                    .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())
-                    .setName(byId && version >= 12 ? null : name)
-                    .setTopicId(byId ? asked.topicId() : Uuid.ZERO_UUID);
-        }
-        if (found.isPresent()) {
-            return topic(found.get(), brokers, version);
-        }
-        Errors why = byId
-                ? Errors.UNKNOWN_TOPIC_ID
-                : TopicNames.problem(name, true).isPresent()
-                        ? Errors.INVALID_TOPIC_EXCEPTION
-                        : Errors.UNKNOWN_TOPIC_OR_PARTITION;
         CompletableFuture<ErrorReason> creation = byId ? null : created.get(name);
-        if (creation != null) {
+        Errors why;
+        if (!resolved.isEmpty() && !MetadataQueries.mayDescribe(call.caller(), resolved)) {
+            why = Errors.TOPIC_AUTHORIZATION_FAILED;
+        } else if (found.isPresent()) {
+            return topic(found.get(), brokers, version);
+        } else if (creation != null) {
             why = Codes.of(creation.getNow(ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE));
+        } else {
+            why = byId
+                    ? Errors.UNKNOWN_TOPIC_ID
+                    : TopicNames.problem(name, true).isPresent()
+                            ? Errors.INVALID_TOPIC_EXCEPTION
+                            : Errors.UNKNOWN_TOPIC_OR_PARTITION;
         }
         return new MetadataResponseTopic()
                 .setErrorCode(why.code())
                 .setName(byId && version >= 12 ? null : name)
-                .setTopicId(byId ? asked.topicId() : Uuid.ZERO_UUID);
+                .setTopicId(asked.topicId());
     }
 
     private static MetadataResponseTopic topic(TopicImage topic, Brokers brokers, short version) {

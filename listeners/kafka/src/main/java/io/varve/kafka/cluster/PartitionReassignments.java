@@ -102,13 +102,10 @@ public record PartitionReassignments(Broker broker) {
     }
 
     private static ReassignablePartitionResponse answer(ReassignmentResult result) {
-        ReassignablePartitionResponse answer = new ReassignablePartitionResponse()
+        return new ReassignablePartitionResponse()
                 .setPartitionIndex(result.getPartition())
-                .setErrorMessage(null);
-        return result.hasError()
-                ? answer.setErrorCode(Codes.of(result.getError()).code())
-                        .setErrorMessage(Codes.sentence(result.getError()))
-                : answer;
+                .setErrorCode(Codes.code(result.getError()))
+                .setErrorMessage(Codes.message(result.getError()));
     }
 
     private static AlterPartitionReassignmentsResponseData answer(

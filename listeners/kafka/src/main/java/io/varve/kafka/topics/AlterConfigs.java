@@ -53,7 +53,7 @@ public record AlterConfigs(Broker broker) {
     }
 
     private record Result(
-            byte type, String name, Errors error, @Nullable String message) {}
+            byte type, String name, short code, @Nullable String message) {}
 
     private void replace(Call call, AlterConfigsRequestData request) {
         List<Wanted> wanted = request.resources().stream()
@@ -69,7 +69,7 @@ public record AlterConfigs(Broker broker) {
                                 .map(result -> new AlterConfigsResponseData.AlterConfigsResourceResponse()
                                         .setResourceType(result.type())
                                         .setResourceName(result.name())
-                                        .setErrorCode(result.error().code())
+                                        .setErrorCode(result.code())
                                         .setErrorMessage(result.message()))
                                 .toList())));
     }
@@ -88,7 +88,7 @@ public record AlterConfigs(Broker broker) {
                                 .map(result -> new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
                                         .setResourceType(result.type())
                                         .setResourceName(result.name())
-                                        .setErrorCode(result.error().code())
+                                        .setErrorCode(result.code())
                                         .setErrorMessage(result.message()))
                                 .toList())));
     }
@@ -129,18 +129,18 @@ public record AlterConfigs(Broker broker) {
                 if (change.getSetCount() + change.getUnsetCount() > 0) {
                     changes.accept(change);
                 } else {
-                    results.add(new Result(one.type(), one.name(), Errors.NONE, null));
+                    results.add(new Result(one.type(), one.name(), Errors.NONE.code(), null));
                 }
             } catch (ApiException | BrokerException e) {
-                results.add(new Result(one.type(), one.name(), Codes.error(e), Codes.sentence(e)));
+                results.add(new Result(one.type(), one.name(), Codes.error(e).code(), Codes.sentence(e)));
             }
         }
         return batch.submit().thenApply(done -> {
             done.forEach(result -> results.add(new Result(
                     ConfigResource.Type.TOPIC.id(),
                     result.getTopic(),
-                    result.hasError() ? Codes.of(result.getError()) : Errors.NONE,
-                    result.hasError() ? Codes.sentence(result.getError()) : null)));
+                    Codes.code(result.getError()),
+                    Codes.message(result.getError()))));
             return results;
         });
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class ConfigChangeDecoder {
     private ConfigChangeDecoder() {}
 
-    /** Whatever is not named goes back to its default. */
+    /** Every config that the request omits returns to its default. */
     static TopicConfigChange replace(
             ConfigDialect dialect, TopicImage topic, List<AlterConfigsRequestData.AlterableConfig> configs) {
         Map<String, String> set = new TreeMap<>();
@@ -56,7 +56,7 @@ final class ConfigChangeDecoder {
             }
             switch (operation) {
                 case SET -> dialect.put(config.name(), config.value(), set);
-                // What is no config, perhaps no more, has no value to lose.
+                // Deleting an unknown config changes nothing.
                 case DELETE -> dialect.storedName(config.name()).ifPresent(unset::add);
                 case APPEND, SUBTRACT ->
                     dialect.put(config.name(), list(topic, config.name(), operation, config.value()), set);

@@ -75,7 +75,7 @@ record ConfigDialect(int featureLevel) {
         };
     }
 
-    /** What Kafka's name of it says about this value of {@link TopicConfigs#UNCLEAN_RECOVERY}. */
+    /** Translates a value of {@link TopicConfigs#UNCLEAN_RECOVERY} to Kafka's boolean. */
     static String unclean(String recovery) {
         return Boolean.toString(recovery.equals(TopicConfigs.BALANCED));
     }

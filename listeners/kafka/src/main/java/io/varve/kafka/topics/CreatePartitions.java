@@ -6,7 +6,6 @@ import io.varve.broker.error.BrokerException;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
-import io.varve.proto.v1.CreatePartitionsResult;
 import io.varve.proto.v1.MorePartitions;
 import io.varve.proto.v1.ReplicaAssignment;
 import java.util.List;
@@ -34,7 +33,11 @@ public record CreatePartitions(Broker broker) implements Handler<CreatePartition
             }
         }
         call.answer(batch.submit().thenApply(results -> {
-            results.forEach(result -> answer.results().add(result(result)));
+            results.forEach(result -> answer.results()
+                    .add(new CreatePartitionsTopicResult()
+                            .setName(result.getName())
+                            .setErrorCode(Codes.code(result.getError()))
+                            .setErrorMessage(Codes.message(result.getError()))));
             return answer;
         }));
     }
@@ -48,12 +51,5 @@ public record CreatePartitions(Broker broker) implements Handler<CreatePartition
                     one -> more.addAssignments(ReplicaAssignment.newBuilder().addAllReplicas(one.brokerIds())));
         }
         return more.build();
-    }
-
-    private static CreatePartitionsTopicResult result(CreatePartitionsResult done) {
-        CreatePartitionsTopicResult result = new CreatePartitionsTopicResult().setName(done.getName());
-        return done.hasError()
-                ? result.setErrorCode(Codes.of(done.getError()).code()).setErrorMessage(Codes.sentence(done.getError()))
-                : result;
     }
 }

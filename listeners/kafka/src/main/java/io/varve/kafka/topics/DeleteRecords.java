@@ -14,7 +14,6 @@ import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTop
 import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTopicResult;
-import org.apache.kafka.common.protocol.Errors;
 
 /** Deletes the records before an offset. */
 public record DeleteRecords(Broker broker) implements Handler<DeleteRecordsRequestData> {
@@ -35,19 +34,23 @@ public record DeleteRecords(Broker broker) implements Handler<DeleteRecordsReque
             } catch (BrokerException denied) {
                 topic.partitions()
                         .forEach(partition ->
-                                add(answer, topic.name(), partition.partitionIndex(), -1, Codes.error(denied)));
+                                add(answer, topic.name(), partition.partitionIndex(), -1, Codes.code(denied.error())));
             }
         }
         call.answer(batch.submit().thenApply(results -> {
             for (DeleteRecordsResult result : results) {
-                Errors error = result.hasError() ? Codes.of(result.getError()) : Errors.NONE;
-                add(answer, result.getTopic(), result.getPartition(), result.getLogStartOffset(), error);
+                add(
+                        answer,
+                        result.getTopic(),
+                        result.getPartition(),
+                        result.getLogStartOffset(),
+                        Codes.code(result.getError()));
             }
             return answer;
         }));
     }
 
-    private static void add(DeleteRecordsResponseData answer, String name, int partition, long start, Errors error) {
+    private static void add(DeleteRecordsResponseData answer, String name, int partition, long start, short code) {
         DeleteRecordsTopicResult topic = answer.topics().find(name);
         if (topic == null) {
             topic = new DeleteRecordsTopicResult().setName(name);
@@ -57,6 +60,6 @@ public record DeleteRecords(Broker broker) implements Handler<DeleteRecordsReque
                 .add(new DeleteRecordsPartitionResult()
                         .setPartitionIndex(partition)
                         .setLowWatermark(start)
-                        .setErrorCode(error.code()));
+                        .setErrorCode(code));
     }
 }

@@ -84,9 +84,6 @@ public record DeleteTopics(Broker broker) implements Handler<DeleteTopicsRequest
     private static DeletableTopicResult result(MetadataImage before, DeleteTopicResult result) {
         DeletableTopicResult answer = new DeletableTopicResult().setName(result.getName());
         before.topic(result.getName()).ifPresent(topic -> answer.setTopicId(Ids.kafka(topic.id())));
-        return result.hasError()
-                ? answer.setErrorCode(Codes.of(result.getError()).code())
-                        .setErrorMessage(Codes.sentence(result.getError()))
-                : answer;
+        return answer.setErrorCode(Codes.code(result.getError())).setErrorMessage(Codes.message(result.getError()));
     }
 }

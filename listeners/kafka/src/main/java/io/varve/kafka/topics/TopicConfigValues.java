@@ -48,7 +48,7 @@ final class TopicConfigValues {
                 .forEach(key -> values.add(
                         key.name().equals(TopicConfigs.UNCLEAN_RECOVERY)
                                 ? uncleanElection(
-                                        topic) // under one name: who writes back what was read changes it once
+                                        topic) // One name only, so that writing back what was read changes it once.
                                 : value(topic, key)));
         values.add(new Value(
                 ConfigDialect.TIMESTAMP_DIFFERENCE,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Requests that make, change and delete topics, and what of them is asked for beside their records. */
+/** The handlers of requests that create, change and delete topics, their configs and their records. */
 @NullMarked
 package io.varve.kafka.topics;
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Every key that is answered, with its versions. Filled at the start, then only read. */
 public final class Apis {
     /**
-     * @param oldest and {@code newest}: what clients are told
+     * @param oldest and {@code newest}: the versions that are advertised
      * @param handler gets requests of the key's own class
      */
     public record Api(ApiKeys key, short oldest, short newest, Handler<ApiMessage> handler) {

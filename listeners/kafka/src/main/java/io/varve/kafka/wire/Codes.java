@@ -93,4 +93,16 @@ public final class Codes {
                 ? error
                 : Errors.REQUEST_TIMED_OUT;
     }
+
+    /** The code of an item's result. A result without an error has the default instance. */
+    public static short code(Error error) {
+        return error.equals(Error.getDefaultInstance())
+                ? Errors.NONE.code()
+                : of(error).code();
+    }
+
+    /** The message of an item's result, or null if the result has no error. */
+    public static @Nullable String message(Error error) {
+        return error.equals(Error.getDefaultInstance()) ? null : sentence(error);
+    }
 }
