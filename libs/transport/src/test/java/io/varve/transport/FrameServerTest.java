@@ -17,6 +17,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -39,6 +40,8 @@ class FrameServerTest {
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
     private final EventLoops loops = EventLoops.open("frames", 2);
     private FrameServer server;
+    private volatile FrameConnection waiting;
+    private volatile boolean isAdmitted;
 
     @BeforeEach
     void start() throws IOException {
@@ -62,7 +65,41 @@ class FrameServerTest {
         loops.close();
     }
 
-    private record Echo(FrameConnection connection) implements FrameHandler {
+    @Test
+    void shouldReadNothingOfAFrameUntilItsHandlerAdmitsIt() throws IOException {
+        try (Socket client = connect(server)) {
+            client.setTcpNoDelay(true);
+            byte[] frames = {0, 0, 0, 2, 1, 2, 0, 0, 0, 3, 0x7a, 0x7b, 9, 0, 0, 0, 1, 5};
+            for (byte next : frames) {
+                client.getOutputStream().write(next);
+            }
+            assertThat(client.getInputStream().readNBytes(6)).isEqualTo(Arrays.copyOf(frames, 6));
+            await().until(() -> waiting != null);
+            assertThat(client.getInputStream().available()).isZero();
+
+            isAdmitted = true;
+            waiting.execute(waiting::resume);
+
+            assertThat(client.getInputStream().readNBytes(12)).isEqualTo(Arrays.copyOfRange(frames, 6, 18));
+        }
+    }
+
+    private final class Echo implements FrameHandler {
+        private final FrameConnection connection;
+
+        Echo(FrameConnection connection) {
+            this.connection = connection;
+        }
+
+        @Override
+        public Admission admit(int length, int head) {
+            if (length != 3 || head != 0x7a7b || isAdmitted) {
+                return Admission.READ;
+            }
+            waiting = connection;
+            return Admission.WAIT;
+        }
+
         @Override
         public void onFrame(ByteBuf frame) {
             connection.write(connection.allocator().buffer(4).writeInt(frame.readableBytes()));

@@ -30,6 +30,8 @@ import io.varve.transport.SubscribeBatches;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -214,6 +216,33 @@ class SubscribeStreamTest {
         }
     }
 
+    /** What gRPC has framed is a copy that no reader's window covers. */
+    @Test
+    void shouldChargeWhatGrpcHoldsAndDisconnectItsClientsWhenAnotherWaits() {
+        TestDataPlane.Setup setup = new TestDataPlane.Setup();
+        setup.readBudgetBytes = 1 << 20;
+        setup.contendedStallTimeout = Duration.ofMillis(300);
+        try (DataServer server = new DataServer(path, setup, 64 << 10)) {
+            server.node.fill(0, 10, 400 << 10);
+            List<Consumer> stalled = new ArrayList<>();
+            while (server.node.readBudget().usedBytes() < setup.readBudgetBytes) {
+                long before = server.node.readBudget().usedBytes();
+                Consumer consumer = new Consumer(server.subscribeCall(server.newChannel()), 0);
+                consumer.add(1, 0, 0, 1);
+                stalled.add(consumer);
+                await().until(() -> server.node.readBudget().usedBytes() > before);
+            }
+
+            Consumer healthy = new Consumer(server);
+            healthy.add(1, 0, 0, MUCH);
+            for (long end = 0; end < 10; ) {
+                end = endOffset(healthy.next());
+            }
+
+            assertThat(stalled.get(0).answers.status().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        }
+    }
+
     @Test
     void shouldReleaseEverythingWhenAClientDisconnectsInTheMiddle() throws Exception {
         TestDataPlane.Setup setup = new TestDataPlane.Setup();
@@ -298,7 +327,11 @@ class SubscribeStreamTest {
         }
 
         Consumer(DataServer server, int requests) {
-            call = server.subscribeCall();
+            this(server.subscribeCall(), requests);
+        }
+
+        Consumer(ClientCall<SubscribeRequest, SubscribeBatches> call, int requests) {
+            this.call = call;
             answers = Answers.start(call, requests);
         }
 
