@@ -87,6 +87,11 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "one read in a hundred takes {{ $value }} s on {{ $labels.instance }}"}
+      - alert: VarveBudgetExhausted
+        expr: avg_over_time(varve_budget_exhausted[5m]) > 0.5
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "clients wait for the {{ $labels.budget }} budget on {{ $labels.instance }}; varve cluster health names the largest holders"}
       - alert: VarveDiskSlow
         expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_flush_duration_seconds_bucket[5m]))) > 0.5
         for: 5m

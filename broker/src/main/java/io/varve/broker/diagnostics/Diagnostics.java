@@ -9,7 +9,10 @@ import io.varve.broker.group.GroupOperations;
 import io.varve.broker.inspection.NodeQueries;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
 import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.InspectDiskResponse;
+import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterRequest;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.DescribeGroupsRequest;
@@ -17,6 +20,8 @@ import io.varve.proto.v1.ExplainRequest;
 import io.varve.proto.v1.ExplainResponse;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
+import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
@@ -72,7 +77,12 @@ public final class Diagnostics {
             OptionalInt partition =
                     request.hasPartition() ? OptionalInt.of(request.getPartition()) : OptionalInt.empty();
             return new Explanations(fenced, new PartitionDescriptions(context.nodes()))
-                    .ofTopic(image, request.getTopic(), partition);
+                    .ofTopic(image, request.getTopic(), partition)
+                    .thenCombine(
+                            context.nodes().reports(image),
+                            (topic, reports) -> topic.toBuilder()
+                                    .addAllNotices(exhaustedBudgets(image, request, reports))
+                                    .build());
         }
         if (!request.getGroup().isEmpty()) {
             var describe = DescribeGroupsRequest.newBuilder()
@@ -84,5 +94,21 @@ public final class Diagnostics {
         return health().thenApply(health -> request.getNodeId() == 0
                 ? Explanations.ofCluster(image, health)
                 : Explanations.ofNode(image, request.getNodeId(), health));
+    }
+
+    /** A leader without memory slows a topic down whose partitions are all healthy. */
+    private static List<ClusterProblem> exhaustedBudgets(
+            MetadataImage image, ExplainRequest request, Map<Integer, InspectDiskResponse> reports) {
+        return image.topic(request.getTopic()).orElseThrow().partitions().stream()
+                .filter(partition -> !request.hasPartition() || partition.partition() == request.getPartition())
+                .map(PartitionImage::leader)
+                .distinct()
+                .flatMap(leader ->
+                        reports
+                                .getOrDefault(leader, InspectDiskResponse.getDefaultInstance())
+                                .getProblemsList()
+                                .stream())
+                .filter(NodeProblems::isExhaustedBudget)
+                .toList();
     }
 }

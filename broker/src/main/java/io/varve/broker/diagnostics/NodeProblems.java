@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.diagnostics;
 
+import io.varve.broker.data.MemoryBudget;
 import io.varve.proto.v1.ClusterProblem;
 import java.util.Optional;
 import java.util.Set;
@@ -11,6 +12,7 @@ public final class NodeProblems {
     public static final String NO_ACLS = "security is on, but whoever is let in may do everything";
 
     private static final String EXPIRING = "CERTIFICATE_EXPIRING";
+    private static final String EXHAUSTED = "_BUDGET_EXHAUSTED";
     private static final String UNPROTECTED = "UNPROTECTED";
 
     /** {@link HealthCheck} finds these by itself. */
@@ -43,9 +45,27 @@ public final class NodeProblems {
         return problem(nodeId, UNPROTECTED, NO_ACLS, "`varve acl mode enforce`");
     }
 
+    /** Backpressure is the budget's job, so this is a notice. */
+    public static ClusterProblem exhausted(int nodeId, MemoryBudget.Usage budget) {
+        String cause = budget.kind() == MemoryBudget.Kind.READ
+                ? "stalled consumers are disconnected automatically; if they are only slow"
+                : "check with `varve why` whether their partitions wait for a replica or a disk; if not";
+        return problem(
+                nodeId,
+                budget.kind() + EXHAUSTED,
+                budget.describe(),
+                cause + ", raise " + budget.kind().setting() + " and the node's direct memory");
+    }
+
+    static boolean isExhaustedBudget(ClusterProblem problem) {
+        return problem.getReason().endsWith(EXHAUSTED);
+    }
+
     /** A notice leaves the cluster healthy. */
     static boolean isNotice(ClusterProblem problem) {
-        return problem.getReason().equals(UNPROTECTED) || problem.getReason().equals(EXPIRING);
+        return problem.getReason().equals(UNPROTECTED)
+                || problem.getReason().equals(EXPIRING)
+                || isExhaustedBudget(problem);
     }
 
     private static ClusterProblem problem(int nodeId, String reason, String message, String nextStep) {

@@ -149,7 +149,7 @@ public final class ClusterNode implements AutoCloseable {
             throw cause == null ? e : cause;
         }
         bindMetrics();
-        MemoryCheck.warn();
+        MemoryCheck.warn(config.memory());
         health.countReplicasBehind(this::replicasBehind);
         health.clear(COMPONENT);
         serving = true;

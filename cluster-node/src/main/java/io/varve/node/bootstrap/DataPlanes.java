@@ -10,6 +10,7 @@ import io.varve.broker.data.ProducerIds;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.node.config.MemoryConfig;
+import io.varve.node.metrics.BudgetMetrics;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.metrics.RefusedBatchMetrics;
 import io.varve.node.peer.ForwardGrpcService;
@@ -40,6 +41,7 @@ final class DataPlanes {
                 new DataLimits(memory.maxBatchBytes(), memory.chunkBudgetBytes(), memory.readBudgetBytes()),
                 metrics.times(),
                 new RefusedBatchMetrics(metrics.registry()));
+        metrics.collect(new BudgetMetrics(plane.budgets()));
         base.peers().listener().add(new ForwardGrpcService(plane));
         return plane;
     }

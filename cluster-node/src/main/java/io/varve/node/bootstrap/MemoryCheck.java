@@ -3,6 +3,7 @@ package io.varve.node.bootstrap;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.OperatingSystemMXBean;
+import io.varve.node.config.MemoryConfig;
 import java.lang.management.ManagementFactory;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -17,10 +18,11 @@ final class MemoryCheck {
 
     private MemoryCheck() {}
 
-    static void warn() {
+    static void warn(MemoryConfig memory) {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
             long heap = Runtime.getRuntime().maxMemory();
             complaint(heap, directMax(heap), system.getTotalMemorySize()).ifPresent(LOG::warn);
+            complaint(memory, directMax(heap)).ifPresent(LOG::warn);
         }
     }
 
@@ -32,6 +34,16 @@ final class MemoryCheck {
                         ("%d MiB of heap (-Xmx), %d MiB of direct memory (-XX:MaxDirectMemorySize) and %d MiB that Java needs besides "
                                         + "are more than the %d MiB here: the kernel may kill this node under load; give it more memory, or less of these")
                                 .formatted(heap >> 20, direct >> 20, REST_BYTES >> 20, total >> 20));
+    }
+
+    static Optional<String> complaint(MemoryConfig memory, long direct) {
+        long budgets = memory.chunkBudgetBytes() + memory.readBudgetBytes() + memory.tailCacheBytes();
+        return budgets <= direct
+                ? Optional.empty()
+                : Optional.of(
+                        ("chunk.budget.bytes, read.budget.bytes and tail.cache.bytes add up to %d MiB, but the node has %d MiB of direct memory"
+                                        + " and can run out of it: lower them, or raise -XX:MaxDirectMemorySize")
+                                .formatted(budgets >> 20, direct >> 20));
     }
 
     /** Unless it is set, as much as the heap. */

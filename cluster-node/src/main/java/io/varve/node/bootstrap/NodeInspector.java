@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.broker.inspection.LeaderDescriptions;
 import io.varve.broker.inspection.LocalNodeState;
@@ -48,6 +49,7 @@ final class NodeInspector implements LocalNodeState {
     private final NodeHealth health;
     private final NodeMetrics metrics;
     private final List<ConfigValue> settings;
+    private final List<MemoryBudget> budgets;
 
     NodeInspector(
             Foundation base,
@@ -55,7 +57,9 @@ final class NodeInspector implements LocalNodeState {
             DiskWatch disk,
             NodeHealth health,
             NodeMetrics metrics,
-            List<NodeSetting> settings) {
+            List<NodeSetting> settings,
+            List<MemoryBudget> budgets) {
+        this.budgets = budgets;
         this.base = base;
         this.config = base.config();
         this.nodeId = config.identity().id();
@@ -139,6 +143,10 @@ final class NodeInspector implements LocalNodeState {
         health.warnings()
                 .forEach(warning -> NodeProblems.ofWarning(nodeId, warning.reason(), warning.message())
                         .ifPresent(report::addProblems));
+        budgets.stream()
+                .map(MemoryBudget::usage)
+                .filter(MemoryBudget.Usage::isExhausted)
+                .forEach(budget -> report.addProblems(NodeProblems.exhausted(nodeId, budget)));
         boolean enforcesAcls = base.access().control().isEnforcing();
         if (config.network().security().isOn() && !enforcesAcls) {
             report.addProblems(NodeProblems.withoutAcls(nodeId));

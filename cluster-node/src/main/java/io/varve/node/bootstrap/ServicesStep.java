@@ -85,7 +85,8 @@ final class ServicesStep implements NodeStep {
                         .orElse(null),
                 image);
         DataPlane data = DataPlanes.create(base, lookup, peers, disk, metrics);
-        LocalNodeState local = new NodeInspector(base, partitions.partitions(), disk, health, metrics, settings);
+        LocalNodeState local =
+                new NodeInspector(base, partitions.partitions(), disk, health, metrics, settings, data.budgets());
         AdminContext context =
                 new AdminContext(profile(), image, base.controller().controller(), local, peers, calls);
         broker = Broker.create(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.it.process.Ports;
 import io.varve.it.process.RunningNode;
+import io.varve.kafka.fixture.TestConnection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -171,7 +172,7 @@ class KafkaAnswersIT {
     }
 
     private static AbstractResponse ask(int version, ApiMessage request) throws IOException {
-        try (KafkaConversation talk = new KafkaConversation(PORT)) {
+        try (TestConnection talk = new TestConnection(PORT)) {
             return talk.ask((short) version, request);
         }
     }

@@ -9,6 +9,7 @@ import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.it.process.Ports;
 import io.varve.it.process.RunningNode;
+import io.varve.kafka.fixture.TestConnection;
 import io.varve.proto.v1.AccessMode;
 import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.ChangeRulesRequest;
@@ -147,7 +148,7 @@ class KafkaAutoCreateIT {
         MetadataRequestData request = new MetadataRequestData()
                 .setTopics(List.of(new MetadataRequestTopic().setName(topic)))
                 .setAllowAutoTopicCreation(allowCreation);
-        try (KafkaConversation conversation = new KafkaConversation(PORT)) {
+        try (TestConnection conversation = new TestConnection(PORT)) {
             var response = (MetadataResponseData)
                     conversation.ask((short) version, request).data();
             return Errors.forCode(response.topics().find(topic).errorCode());

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.kafka;
 
-import static io.varve.it.kafka.RecordRequests.fetch;
-import static io.varve.it.kafka.RecordRequests.fetched;
-import static io.varve.it.kafka.RecordRequests.listOffset;
-import static io.varve.it.kafka.RecordRequests.listed;
+import static io.varve.kafka.fixture.RecordRequests.fetch;
+import static io.varve.kafka.fixture.RecordRequests.fetched;
+import static io.varve.kafka.fixture.RecordRequests.listOffset;
+import static io.varve.kafka.fixture.RecordRequests.listed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.client.NewTopic;
 import io.varve.it.process.Ports;
 import io.varve.it.process.RunningNode;
+import io.varve.kafka.fixture.TestConnection;
 import java.io.IOException;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -36,14 +37,14 @@ class KafkaLeaderHintsIT {
         FetchRequestData request = fetch("", 0).setMaxWaitMs(100);
         request.topics().get(0).setTopicId(Uuid.fromString(id));
         int epoch;
-        try (KafkaConversation before = new KafkaConversation(PORT)) {
+        try (TestConnection before = new TestConnection(PORT)) {
             epoch = listed(before.ask((short) 7, listOffset(TOPIC, -1))).leaderEpoch();
         }
         request.topics().get(0).partitions().get(0).setCurrentLeaderEpoch(epoch);
 
         NODE.crash();
 
-        try (KafkaConversation after = new KafkaConversation(PORT)) {
+        try (TestConnection after = new TestConnection(PORT)) {
             AbstractResponse response;
             do { // until the node leads again
                 response = after.ask((short) 16, request);

@@ -3,6 +3,7 @@ package io.varve.it.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.kafka.fixture.TestConnection;
 import java.io.IOException;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
@@ -35,14 +36,14 @@ final class KafkaMember {
     private static final String PROTOCOL = "range";
     private static final String TYPE = "consumer";
 
-    private final KafkaConversation talk;
+    private final TestConnection talk;
     private final int age;
     private final String group;
     private String id = "";
     private int generation;
 
     /** @param age the version of each request, or the nearest that is served */
-    KafkaMember(KafkaConversation talk, int age) {
+    KafkaMember(TestConnection talk, int age) {
         this.talk = talk;
         this.age = age;
         this.group = "age-" + age;

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.kafka;
 
-import static io.varve.it.kafka.RecordRequests.batch;
-import static io.varve.it.kafka.RecordRequests.fetch;
-import static io.varve.it.kafka.RecordRequests.fetched;
-import static io.varve.it.kafka.RecordRequests.listOffset;
-import static io.varve.it.kafka.RecordRequests.listed;
-import static io.varve.it.kafka.RecordRequests.produce;
-import static io.varve.it.kafka.RecordRequests.produced;
-import static io.varve.it.kafka.RecordRequests.sequenced;
+import static io.varve.kafka.fixture.RecordRequests.batch;
+import static io.varve.kafka.fixture.RecordRequests.fetch;
+import static io.varve.kafka.fixture.RecordRequests.fetched;
+import static io.varve.kafka.fixture.RecordRequests.listOffset;
+import static io.varve.kafka.fixture.RecordRequests.listed;
+import static io.varve.kafka.fixture.RecordRequests.produce;
+import static io.varve.kafka.fixture.RecordRequests.produced;
+import static io.varve.kafka.fixture.RecordRequests.sequenced;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.client.NewTopic;
 import io.varve.it.process.Ports;
 import io.varve.it.process.RunningNode;
+import io.varve.kafka.fixture.TestConnection;
 import io.varve.record.BatchHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -58,12 +59,12 @@ class KafkaRecordsIT {
     }
 
     private final String topic = "records-" + topics++;
-    private KafkaConversation connection;
+    private TestConnection connection;
 
     @BeforeEach
     void createTopicAndConnect() throws IOException {
         NODE.create(NewTopic.of(topic, 1));
-        connection = new KafkaConversation(PORT);
+        connection = new TestConnection(PORT);
     }
 
     @AfterEach

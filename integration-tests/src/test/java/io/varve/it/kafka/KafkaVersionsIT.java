@@ -7,6 +7,7 @@ import io.varve.client.NewTopic;
 import io.varve.client.VarveClient;
 import io.varve.it.process.ClusterProcesses;
 import io.varve.it.process.Ports;
+import io.varve.kafka.fixture.TestConnection;
 import io.varve.proto.Uuids;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -87,7 +88,7 @@ class KafkaVersionsIT {
             UUID id = Uuids.fromText(client.admin().describeTopic(TOPIC).join().topicId());
             topicId = new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
         }
-        try (KafkaConversation talk = new KafkaConversation(PORT)) {
+        try (TestConnection talk = new TestConnection(PORT)) {
             AbstractResponse answer = talk.ask((short) 0, new ApiVersionsRequestData());
             served = List.copyOf(((ApiVersionsResponseData) answer.data()).apiKeys());
         }
@@ -112,7 +113,7 @@ class KafkaVersionsIT {
 
     @Test
     void shouldTellWhatItHasToClientsOfTheFuture() throws IOException {
-        try (KafkaConversation talk = new KafkaConversation(PORT)) {
+        try (TestConnection talk = new TestConnection(PORT)) {
             talk.send(Short.MAX_VALUE, (short) 4, new ApiVersionsRequestData());
             AbstractResponse answer = talk.answer(ApiKeys.API_VERSIONS, (short) 0);
             assertThat(answer.errorCounts()).containsOnlyKeys(Errors.UNSUPPORTED_VERSION);
@@ -211,7 +212,7 @@ class KafkaVersionsIT {
         expect(version -> coordinator(version, (byte) 0, "group"), Errors.NONE); // makes the topic that keeps groups
         expect(version -> new ListGroupsRequestData(), Errors.NONE); // all of it is read
         for (int age = 0; age <= 10; age++) {
-            try (KafkaConversation talk = new KafkaConversation(PORT)) {
+            try (TestConnection talk = new TestConnection(PORT)) {
                 KafkaMember member = new KafkaMember(talk, age);
                 member.joinAndSync();
                 member.beat();
@@ -248,7 +249,7 @@ class KafkaVersionsIT {
 
     /** Again for as long as the node reads its groups, as clients do. */
     private static AbstractResponse ask(short version, ApiMessage request) throws IOException {
-        try (KafkaConversation talk = new KafkaConversation(PORT)) {
+        try (TestConnection talk = new TestConnection(PORT)) {
             AbstractResponse answer = talk.ask(version, request);
             while (answer.errorCounts().containsKey(Errors.COORDINATOR_LOAD_IN_PROGRESS)
                     || answer.errorCounts().containsKey(Errors.COORDINATOR_NOT_AVAILABLE)) {

@@ -239,6 +239,7 @@ class SubscribeStreamTest {
                 end = endOffset(healthy.next());
             }
 
+            stalled.get(0).call.request(10);
             assertThat(stalled.get(0).answers.status().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
         }
     }

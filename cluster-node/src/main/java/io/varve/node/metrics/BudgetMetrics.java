@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.metrics;
+
+import io.prometheus.metrics.model.registry.MultiCollector;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import io.varve.broker.data.MemoryBudget;
+import io.varve.broker.data.MemoryBudget.Usage;
+import java.util.List;
+import java.util.function.ToLongFunction;
+
+/** The node's memory budgets, from one snapshot per scrape. <i>Thread-safe.</i> */
+public final class BudgetMetrics implements MultiCollector {
+    private final List<MemoryBudget> budgets;
+
+    public BudgetMetrics(List<MemoryBudget> budgets) {
+        this.budgets = budgets;
+    }
+
+    @Override
+    public MetricSnapshots collect() {
+        List<Usage> all = budgets.stream().map(MemoryBudget::usage).toList();
+        GaugeSnapshot.Builder holders =
+                named("holder_bytes", "bytes of the three largest holders, only while the budget is exhausted");
+        all.stream()
+                .filter(Usage::isExhausted)
+                .forEach(usage -> usage.largest()
+                        .forEach(holder -> holders.dataPoint(
+                                point(labels(usage).add("client", holder.client()), holder.bytes()))));
+        return new MetricSnapshots(
+                gauge("used_bytes", "direct memory that is charged to the budget", all, Usage::usedBytes),
+                gauge("limit_bytes", "size of the budget", all, Usage::limitBytes),
+                gauge("waiting_connections", "connections that wait for the budget", all, Usage::waiting),
+                gauge(
+                        "exhausted",
+                        "1 while connections have been waiting for more than a second",
+                        all,
+                        usage -> usage.isExhausted() ? 1 : 0),
+                holders.build());
+    }
+
+    private static GaugeSnapshot gauge(String name, String help, List<Usage> all, ToLongFunction<Usage> value) {
+        GaugeSnapshot.Builder gauge = named(name, help);
+        all.forEach(usage -> gauge.dataPoint(point(labels(usage), value.applyAsLong(usage))));
+        return gauge.build();
+    }
+
+    private static GaugeSnapshot.Builder named(String name, String help) {
+        return GaugeSnapshot.builder().name("varve_budget_" + name).help(help);
+    }
+
+    private static Labels labels(Usage usage) {
+        return Labels.of("budget", usage.kind().label());
+    }
+
+    private static GaugeDataPointSnapshot point(Labels labels, long value) {
+        return GaugeDataPointSnapshot.builder().labels(labels).value(value).build();
+    }
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.kafka.records;
+
+import static io.varve.broker.fixture.TestDataPlane.NAME;
+import static io.varve.kafka.fixture.RecordRequests.batch;
+import static io.varve.kafka.fixture.RecordRequests.fetch;
+import static io.varve.kafka.fixture.RecordRequests.fetched;
+import static io.varve.kafka.fixture.RecordRequests.produce;
+import static io.varve.kafka.fixture.RecordRequests.produced;
+import static io.varve.kafka.fixture.RecordRequests.sequenced;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.varve.broker.fixture.TestBatch;
+import io.varve.broker.fixture.TestDataPlane;
+import io.varve.kafka.fixture.TestConnection;
+import io.varve.kafka.fixture.TestDataListener;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+@Timeout(60)
+class ProduceTest {
+    private static final short VERSION = 11;
+
+    @TempDir
+    private Path path;
+
+    private final TestDataPlane.Setup setup = new TestDataPlane.Setup();
+    private TestDataListener listener;
+    private TestDataPlane node;
+    private TestConnection client;
+
+    private void start() throws IOException {
+        listener = new TestDataListener(path, setup);
+        node = listener.node;
+        client = listener.connect();
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        listener.close();
+    }
+
+    private static ProduceRequestData sized(int valueBytes) {
+        return produce(NAME, ByteBuffer.wrap(TestBatch.of(1, valueBytes)));
+    }
+
+    static Stream<Arguments> refused() {
+        ByteBuffer one = batch(Compression.NONE, 1);
+        ByteBuffer two = ByteBuffer.allocate(2 * one.limit())
+                .put(one.duplicate())
+                .put(one.duplicate())
+                .flip();
+        ByteBuffer old = MemoryRecords.withRecords((byte) 1, Compression.NONE, new SimpleRecord(new byte[1]))
+                .buffer();
+        ByteBuffer damaged = batch(Compression.NONE, 1);
+        damaged.put(damaged.limit() - 2, (byte) 9);
+        return Stream.of(
+                Arguments.of("no batch", produce(NAME, ByteBuffer.allocate(0)), Errors.INVALID_RECORD),
+                Arguments.of("two batches", produce(NAME, two), Errors.INVALID_RECORD),
+                Arguments.of("an old format", produce(NAME, old), Errors.INVALID_RECORD),
+                Arguments.of("a wrong CRC", produce(NAME, damaged), Errors.CORRUPT_MESSAGE),
+                Arguments.of("too large", sized(TestDataPlane.TOPIC_MAX_BATCH), Errors.MESSAGE_TOO_LARGE),
+                Arguments.of("acks=2", sized(1).setAcks((short) 2), Errors.INVALID_REQUIRED_ACKS),
+                Arguments.of("an unknown topic", produce("absent", one), Errors.UNKNOWN_TOPIC_OR_PARTITION),
+                Arguments.of("an invalid name", produce("not a name", one), Errors.UNKNOWN_TOPIC_OR_PARTITION));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("refused")
+    void shouldRefuseWithKafkasCodeAndCountItOnce(String what, ProduceRequestData request, Errors error)
+            throws IOException {
+        start();
+
+        assertThat(client.ask(VERSION, request).errorCounts()).containsOnlyKeys(error);
+        assertThat(node.refused).singleElement().asString().startsWith("KAFKA ");
+    }
+
+    @Test
+    void shouldCloseTheConnectionToReportAFailureWithoutAcks() throws IOException {
+        start();
+        node.diskFull = "the disk is full";
+
+        client.send(VERSION, VERSION, sized(1).setAcks((short) 0));
+
+        client.awaitClose();
+        assertThat(node.refused).containsExactly("KAFKA DISK_FULL");
+    }
+
+    @Test
+    void shouldStopOnlyProducersWhileTheBudgetIsFull() throws IOException {
+        setup.produceBudgetBytes = 100_000;
+        start();
+        node.fill(1, 1, 10);
+        node.disk.pause();
+        client.send(VERSION, VERSION, sized(100_000));
+        await().until(() -> node.produceBudget().usedBytes() >= setup.produceBudgetBytes);
+        TestConnection waiting = listener.connect();
+        waiting.send(VERSION, VERSION, sized(10));
+        await().until(() -> node.produceBudget().usage().waiting() == 1);
+
+        TestConnection consumer = listener.connect();
+        FetchRequestData fetch = fetch(NAME, 0);
+        fetch.topics().get(0).partitions().get(0).setPartition(1);
+        for (int i = 0; i < 3; i++) {
+            assertThat(consumer.ask((short) 0, new ApiVersionsRequestData()).errorCounts())
+                    .containsOnlyKeys(Errors.NONE);
+            assertThat(fetched(consumer.ask((short) 12, fetch)).records().sizeInBytes())
+                    .isPositive();
+        }
+
+        node.disk.resume();
+        assertThat(produced(waiting.answer(ApiKeys.PRODUCE, VERSION)).baseOffset())
+                .isOne();
+    }
+
+    @Test
+    void shouldKeepTheOrderOfPipelinedRequestsThroughBackpressureAndRecompression() throws IOException {
+        setup.produceBudgetBytes = 3_000;
+        start();
+        node.configure("compression.type", "zstd");
+        for (int sequence = 0; sequence < 100; sequence++) {
+            client.send(VERSION, VERSION, produce(NAME, sequenced(7, sequence)));
+        }
+
+        for (int sequence = 0; sequence < 100; sequence++) {
+            assertThat(produced(client.answer(ApiKeys.PRODUCE, VERSION)).baseOffset())
+                    .isEqualTo(sequence);
+        }
+        assertThat(((MemoryRecords)
+                                fetched(client.ask((short) 12, fetch(NAME, 0))).records())
+                        .batches())
+                .isNotEmpty()
+                .allSatisfy(stored -> {
+                    stored.ensureValid();
+                    assertThat(stored.compressionType().name).isEqualTo("zstd");
+                    assertThat(stored).hasSize(1);
+                });
+    }
+
+    @Test
+    void shouldDisconnectAClientThatReservesTheBudgetAndSendsNothing() throws IOException {
+        setup.produceBudgetBytes = 100_000;
+        setup.contendedStallTimeout = Duration.ofMillis(200);
+        start();
+        TestConnection silent = listener.connect();
+        silent.sendRaw(ByteBuffer.allocate(6)
+                .putInt(200_000)
+                .putShort(ApiKeys.PRODUCE.id)
+                .array());
+        await().until(() -> node.produceBudget().usedBytes() == 200_000);
+
+        assertThat(produced(client.ask(VERSION, sized(10))).baseOffset()).isZero();
+
+        silent.awaitClose();
+    }
+}
