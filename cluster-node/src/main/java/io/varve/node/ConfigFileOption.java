@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node;
 
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.ConfigException;
@@ -46,12 +46,13 @@ final class ConfigFileOption {
 
         @Override
         public Set<String> names() {
-            return TopicConfigs.all().keySet();
+            return TopicConfigCatalog.all().keySet();
         }
 
         @Override
         public String problem(String name, String value) {
-            return TopicConfigs.problem(name, TopicConfigs.plain(name, value)).orElse("");
+            return TopicConfigCatalog.problem(name, TopicConfigCatalog.plain(name, value))
+                    .orElse("");
         }
     }
 }

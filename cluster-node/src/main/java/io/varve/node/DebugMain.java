@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.debug.DumpedBatch;
+import io.varve.storage.LogException;
 import io.varve.storage.SegmentDump;
-import io.varve.storage.StorageException;
 import io.varve.storage.file.RealFiles;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -87,7 +87,7 @@ public final class DebugMain implements Runnable {
         private final ObjectMapper json = new ObjectMapper();
 
         @Override
-        public Integer call() throws StartFailure, StorageException {
+        public Integer call() throws StartFailure, LogException {
             PrintWriter out = spec.commandLine().getOut();
             PrintWriter err = spec.commandLine().getErr();
             if (!Files.isRegularFile(file)) {

@@ -4,7 +4,7 @@ package io.varve.node;
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.debug.RecordDump;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -34,7 +34,7 @@ final class DumpRecords implements Callable<Integer> {
     private CommandSpec spec;
 
     @Override
-    public Integer call() throws StartFailure, StorageException, IOException {
+    public Integer call() throws StartFailure, LogException, IOException {
         PrintWriter out = spec.commandLine().getOut();
         for (Path path : paths) {
             if (!Files.exists(path)) {

@@ -5,9 +5,9 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
+import io.varve.storage.LogException;
 import io.varve.storage.StorageCheck;
 import io.varve.storage.StorageCheck.Finding;
-import io.varve.storage.StorageException;
 import io.varve.storage.file.RealFiles;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -42,7 +42,7 @@ final class VerifyDirectory implements Callable<Integer> {
     private CommandSpec spec;
 
     @Override
-    public Integer call() throws StartFailure, StorageException, JsonProcessingException {
+    public Integer call() throws StartFailure, LogException, JsonProcessingException {
         PrintWriter out = spec.commandLine().getOut();
         if (!Files.isDirectory(directory)) {
             PrintWriter err = spec.commandLine().getErr();

@@ -3,8 +3,8 @@ package io.varve.replication;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.record.BatchHeader;
+import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -47,7 +47,7 @@ final class DoubtfulHeaders {
     }
 
     /** Once, after a replay up to this offset. Throws DAMAGED. */
-    void check(PartitionLog log, long endOffset) throws StorageException {
+    void check(PartitionLog log, long endOffset) throws LogException {
         doubted.add(lastOffset); // nothing after it has confirmed its number of records
         producers.values().forEach(last -> doubted.add(last.offset()));
         if (nextOffset < endOffset) {
@@ -57,8 +57,8 @@ final class DoubtfulHeaders {
             try {
                 log.read(Math.max(offset, log.logStartOffset()), 1, Long.MAX_VALUE, UnpooledByteBufAllocator.DEFAULT)
                         .release();
-            } catch (StorageException e) {
-                if (e.kind() != StorageException.Kind.OUT_OF_RANGE) { // else it has gone meanwhile
+            } catch (LogException e) {
+                if (e.kind() != LogException.Kind.OUT_OF_RANGE) { // else it has gone meanwhile
                     throw e;
                 }
             }

@@ -2,8 +2,8 @@
 package io.varve.replication;
 
 import io.varve.storage.Damage;
+import io.varve.storage.LogException;
 import io.varve.storage.LogListener;
-import io.varve.storage.StorageException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -33,7 +33,7 @@ final class LogMailbox implements LogListener, Runnable {
     }
 
     @Override
-    public void onFailure(StorageException cause, long written, long flushed) {
+    public void onFailure(LogException cause, long written, long flushed) {
         loop.post(() -> shell.logFailed(cause, written, flushed));
     }
 

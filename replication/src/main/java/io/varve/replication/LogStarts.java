@@ -5,9 +5,9 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.varve.record.BatchHeader;
 import io.varve.replication.producer.ProducerStates;
+import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.ProducerSnapshot;
-import io.varve.storage.StorageException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
@@ -31,7 +31,7 @@ public final class LogStarts {
 
     /** Before the start moves to {@code offset}. */
     public static void keepProducers(PartitionLog log, String partition, long offset, long nowMillis, boolean checked)
-            throws StorageException {
+            throws LogException {
         if (offset <= log.logStartOffset()) {
             return;
         }
@@ -52,7 +52,7 @@ public final class LogStarts {
             ByteBufAllocator allocator,
             long nowMillis,
             boolean checked)
-            throws StorageException {
+            throws LogException {
         long wanted = Math.max(offset, log.logStartOffset());
         long base = wanted;
         ByteBuf first = log.read(wanted, 1, log.writtenEndOffset(), allocator);

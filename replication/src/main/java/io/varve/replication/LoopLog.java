@@ -5,9 +5,9 @@ import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
+import io.varve.storage.LogException;
 import io.varve.storage.LogTail;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -216,7 +216,7 @@ final class LoopLog implements ReplicaLog {
                     } else {
                         completion.failed(
                                 String.valueOf(causeOf(failure).getMessage()),
-                                kindOf(failure) == StorageException.Kind.DAMAGED);
+                                kindOf(failure) == LogException.Kind.DAMAGED);
                     }
                 }));
     }
@@ -224,7 +224,7 @@ final class LoopLog implements ReplicaLog {
     private LogStarts.Point startAt(long offset, long nowMillis, boolean checked) {
         try {
             return LogStarts.at(log, partition, offset, runtime.allocator(), nowMillis, checked);
-        } catch (StorageException e) {
+        } catch (LogException e) {
             throw new CompletionException(e);
         }
     }
@@ -262,7 +262,7 @@ final class LoopLog implements ReplicaLog {
     private ProducerStates replay(long nowMillis, boolean checked) {
         try {
             return ProducerReplay.of(log, partition, nowMillis, checked);
-        } catch (StorageException e) {
+        } catch (LogException e) {
             throw new CompletionException(e);
         }
     }
@@ -276,7 +276,7 @@ final class LoopLog implements ReplicaLog {
                     } else {
                         completion.failed(
                                 String.valueOf(causeOf(failure).getMessage()),
-                                kindOf(failure) == StorageException.Kind.DAMAGED);
+                                kindOf(failure) == LogException.Kind.DAMAGED);
                     }
                 }));
     }
@@ -284,7 +284,7 @@ final class LoopLog implements ReplicaLog {
     private List<Chunk> readChunks(long offset, int maxBytes) {
         try {
             return Chunk.split(log.read(offset, maxBytes, log.writtenEndOffset(), runtime.allocator()));
-        } catch (StorageException e) {
+        } catch (LogException e) {
             throw new CompletionException(e);
         }
     }
@@ -296,8 +296,8 @@ final class LoopLog implements ReplicaLog {
         });
     }
 
-    private static StorageException.Kind kindOf(Throwable failure) {
-        return causeOf(failure) instanceof StorageException known ? known.kind() : StorageException.Kind.IO;
+    private static LogException.Kind kindOf(Throwable failure) {
+        return causeOf(failure) instanceof LogException known ? known.kind() : LogException.Kind.IO;
     }
 
     private static Throwable causeOf(Throwable failure) {

@@ -8,9 +8,9 @@ import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.replica.Replica;
 import io.varve.storage.EpochEntry;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
 import io.varve.storage.TimestampOffset;
 import java.time.Duration;
 import java.util.List;
@@ -193,7 +193,7 @@ public final class Partition {
             }
             TimestampOffset record = found.get();
             return new OffsetAnswer.Found(record.offset(), record.timestampMillis(), record.leaderEpoch());
-        } catch (StorageException e) {
+        } catch (LogException e) {
             return new OffsetAnswer.Refused(
                     RejectReason.KAFKA_STORAGE_ERROR, "partition " + name + ": " + e.getMessage());
         }

@@ -7,8 +7,8 @@ import io.netty.buffer.Unpooled;
 import io.varve.record.BatchHeader;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
+import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -323,7 +323,7 @@ public final class PartitionReader {
     }
 
     private void endByColdFailure(Throwable failure) {
-        if (!(failure instanceof StorageException storage)) {
+        if (!(failure instanceof LogException storage)) {
             end(RejectReason.UNKNOWN_SERVER_ERROR, "partition " + source.name() + ": a read failed: " + failure);
             return;
         }
@@ -335,7 +335,7 @@ public final class PartitionReader {
         }
     }
 
-    private String message(StorageException cause) {
+    private String message(LogException cause) {
         return "partition " + source.name() + ": " + cause.getMessage();
     }
 

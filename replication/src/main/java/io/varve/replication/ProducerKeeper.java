@@ -2,8 +2,8 @@
 package io.varve.replication;
 
 import io.varve.replication.producer.ProducerStates;
+import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -80,7 +80,7 @@ final class ProducerKeeper {
 
     /** What is kept before the log's start moves, and to where. */
     interface Preparation {
-        long prepare() throws StorageException;
+        long prepare() throws LogException;
     }
 
     /** Prepares a move of the log's start and makes it, after what is being written and before the log is cut. */
@@ -89,7 +89,7 @@ final class ProducerKeeper {
                         none -> {
                             try {
                                 return preparation.prepare();
-                            } catch (StorageException e) {
+                            } catch (LogException e) {
                                 throw new CompletionException(e);
                             }
                         },
@@ -109,7 +109,7 @@ final class ProducerKeeper {
             if (log.flushedEndOffset() >= endOffset) {
                 log.writeProducerSnapshot(endOffset, bytes);
             }
-        } catch (StorageException e) {
+        } catch (LogException e) {
             throw new CompletionException(e);
         }
     }

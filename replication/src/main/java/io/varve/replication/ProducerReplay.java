@@ -2,9 +2,9 @@
 package io.varve.replication;
 
 import io.varve.replication.producer.ProducerStates;
+import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.ProducerSnapshot;
-import io.varve.storage.StorageException;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,13 +21,13 @@ public final class ProducerReplay {
      * @param checked whether a wrong checksum is to fail it; not for the only copy, which goes on with what it has (P34)
      */
     public static ProducerStates of(PartitionLog log, String partition, long nowMillis, boolean checked)
-            throws StorageException {
+            throws LogException {
         return upTo(log, partition, Long.MAX_VALUE, nowMillis, checked);
     }
 
     /** As of {@code endOffset}: a batch that reaches beyond it does not count. */
     static ProducerStates upTo(PartitionLog log, String partition, long endOffset, long nowMillis, boolean checked)
-            throws StorageException {
+            throws LogException {
         long from = log.logStartOffset();
         ProducerStates states = new ProducerStates();
         Optional<ProducerSnapshot> snapshot = log.producerSnapshot(endOffset);

@@ -15,9 +15,9 @@ import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.replication.replica.Replica;
 import io.varve.storage.Damage;
+import io.varve.storage.LogException;
 import io.varve.storage.LogTail;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -92,7 +92,7 @@ final class ReplicaShell extends LoopMember {
 
     // ---- events
 
-    void logFailed(StorageException cause, long writtenEndOffset, long flushedEndOffset) {
+    void logFailed(LogException cause, long writtenEndOffset, long flushedEndOffset) {
         loop.assertInLoop();
         tail.truncateTo(writtenEndOffset);
         runtime.probe().cut(log.id(), writtenEndOffset);

@@ -5,7 +5,7 @@ import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -41,8 +41,8 @@ public final class MemoryLog implements ReplicaLog {
     public int readChunksMax = DEFAULT_READ_CHUNKS;
     public boolean failed;
     public boolean damaged; // Reads fail.
-    public StorageException.@Nullable Kind refuseReopen;
-    public StorageException.@Nullable Kind refuseReplay; // Applies once.
+    public LogException.@Nullable Kind refuseReopen;
+    public LogException.@Nullable Kind refuseReplay; // Applies once.
     public Runnable onStaged = () -> {};
     public Consumer<Runnable> executor = completions::add;
 
@@ -133,7 +133,7 @@ public final class MemoryLog implements ReplicaLog {
         change("truncateTo " + offset);
         executor.accept(() -> {
             if (failed) {
-                done.failed(StorageException.Kind.CLOSED, "failed before");
+                done.failed(LogException.Kind.CLOSED, "failed before");
                 return;
             }
             cutTo(offset);
@@ -183,7 +183,7 @@ public final class MemoryLog implements ReplicaLog {
     @Override
     public void replayProducers(ProducersDone done) {
         change("replay");
-        StorageException.Kind refused = refuseReplay;
+        LogException.Kind refused = refuseReplay;
         refuseReplay = null;
         executor.accept(() -> {
             if (refused != null) {

@@ -12,8 +12,8 @@ import io.varve.loop.LoopClock;
 import io.varve.replication.AppendResult.Appended;
 import io.varve.replication.AppendResult.Indeterminate;
 import io.varve.replication.AppendResult.Rejected;
+import io.varve.storage.LogException;
 import io.varve.storage.LogSettings;
-import io.varve.storage.StorageException;
 import io.varve.storage.testkit.SimFs;
 import java.util.ArrayList;
 import java.util.List;
@@ -233,7 +233,7 @@ class PartitionTest {
 
     @ParameterizedTest
     @CsvSource({"100000, 32", "900000, 5"})
-    void shouldKeepItsProducersByWhatAReplayWouldRead(int batchBytes, int every) throws StorageException {
+    void shouldKeepItsProducersByWhatAReplayWouldRead(int batchBytes, int every) throws LogException {
         try (ReplicaHouse house = house(new SimFs(1))) {
             Partition partition = house.lead(0, 1);
             for (int batches = 1; batches <= 2 * every + 1; batches++) {
@@ -245,7 +245,7 @@ class PartitionTest {
     }
 
     @Test
-    void shouldKeepItsProducersAtTheFirstPassAfterACrash() throws StorageException {
+    void shouldKeepItsProducersAtTheFirstPassAfterACrash() throws LogException {
         SimFs files = new SimFs(1);
         ReplicaHouse first = house(files);
         get(append(first.lead(0, 1), TestBatches.idempotentSized(0, 300_000)));

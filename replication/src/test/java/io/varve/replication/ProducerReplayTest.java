@@ -10,10 +10,10 @@ import io.varve.storage.Chunk;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.DirectorySettings;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.util.UUID;
@@ -65,8 +65,8 @@ class ProducerReplayTest {
                     assertThat(ProducerReplay.of(log, "t-0", 0, true).sameAs(right))
                             .as("with bit %d", bit)
                             .isTrue();
-                } catch (StorageException e) {
-                    assertThat(e.kind()).isEqualTo(StorageException.Kind.DAMAGED);
+                } catch (LogException e) {
+                    assertThat(e.kind()).isEqualTo(LogException.Kind.DAMAGED);
                 }
                 files.flipBit(segment, bit);
             }
@@ -85,10 +85,10 @@ class ProducerReplayTest {
         files.flipBit(snapshot(12), 300);
         log.scrub(0, 1 << 20);
 
-        assertThatExceptionOfType(StorageException.class)
+        assertThatExceptionOfType(LogException.class)
                 .isThrownBy(() -> ProducerReplay.of(log, "t-0", 0, true))
                 .withMessageContaining(snapshot(12).toString())
-                .matches(e -> e.kind() == StorageException.Kind.DAMAGED);
+                .matches(e -> e.kind() == LogException.Kind.DAMAGED);
         assertThat(ProducerReplay.of(log, "t-0", 0, false).size())
                 .as("the only copy goes on")
                 .isEqualTo(2);
@@ -122,7 +122,7 @@ class ProducerReplayTest {
         assertThat(keeper.isWorthwhile()).isTrue();
     }
 
-    private void moveStart(long offset) throws StorageException {
+    private void moveStart(long offset) throws LogException {
         LogStarts.keepProducers(log, "t-0", offset, 0, true);
         log.advanceLogStart(offset, log.writtenEndOffset()).join();
     }

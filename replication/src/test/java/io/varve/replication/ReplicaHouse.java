@@ -13,10 +13,10 @@ import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.DirectorySettings;
 import io.varve.storage.Durability;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.ProducerSnapshot;
-import io.varve.storage.StorageException;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -123,7 +123,7 @@ final class ReplicaHouse implements AutoCloseable {
     }
 
     /** Where the newest snapshot of the producers ends; 0 if there is none. */
-    long producersKeptUpTo(Partition partition) throws StorageException {
+    long producersKeptUpTo(Partition partition) throws LogException {
         return directory
                 .find(partition.id())
                 .orElseThrow()

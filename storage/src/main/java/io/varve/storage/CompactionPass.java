@@ -18,7 +18,7 @@ public interface CompactionPass extends AutoCloseable {
      * @param nowMillis the wall clock now
      * @return the bytes read and written; 0 also while a replacement waits for the log's writes, so ask again a little later
      */
-    long step(long maxBytes, long nowMillis) throws StorageException;
+    long step(long maxBytes, long nowMillis) throws LogException;
 
     boolean isDone();
 

@@ -31,17 +31,17 @@ import java.util.function.Consumer;
  */
 public interface DataDirectory extends AutoCloseable {
     /** Makes {@code path} a data directory, creating it (0700) if need be; refuses (FOREIGN) one that already is one or is not empty. */
-    static void format(FileStore files, Path path, DirectoryIdentity identity) throws StorageException {
+    static void format(FileStore files, Path path, DirectoryIdentity identity) throws LogException {
         NewDirectory.format(files, path, identity);
     }
 
     /** Whose directory it is, without taking the lock. NOT_FORMATTED, FOREIGN (newer version) or DAMAGED if that cannot be said. */
-    static DirectoryIdentity identify(FileStore files, Path path) throws StorageException {
+    static DirectoryIdentity identify(FileStore files, Path path) throws LogException {
         return NewDirectory.identify(files, path);
     }
 
     /** Takes the lock and recovers every log, several at a time on the settings' I/O pool. Damaged logs are there too and say so. */
-    static DataDirectory open(FileStore files, Path path, DirectorySettings settings) throws StorageException {
+    static DataDirectory open(FileStore files, Path path, DirectorySettings settings) throws LogException {
         return OpenDirectory.open(files, path, settings);
     }
 
@@ -55,47 +55,47 @@ public interface DataDirectory extends AutoCloseable {
     Optional<PartitionLog> find(LogId id);
 
     /** Durably notes a new log, empty and without a directory until its first append; an existing one is returned with the new settings. */
-    PartitionLog create(LogId id, LogSettings settings) throws StorageException;
+    PartitionLog create(LogId id, LogSettings settings) throws LogException;
 
     /** The same for many, which share flushes. After a failure some of them may be there. */
-    void createAll(Map<LogId, LogSettings> logs) throws StorageException;
+    void createAll(Map<LogId, LogSettings> logs) throws LogException;
 
     /** Durably forgets a log and deletes its files. Readers at work finish first. Unknown ids are ignored. */
-    void delete(LogId id) throws StorageException;
+    void delete(LogId id) throws LogException;
 
     /** Sets a log aside that the metadata does not know: forgotten like a deleted one, its files kept under {@code ID.MILLIS.stray}. */
-    void setAside(LogId id) throws StorageException;
+    void setAside(LogId id) throws LogException;
 
     /**
      * Begins a log anew, empty and at 0, whose files are damaged (P34): they are kept under {@code logs/ID.MILLIS.damaged}, with their mark. Whoever calls
      * this has nobody left who uses the old one, and knows another copy. A crash on the way leaves a log that is still damaged, or the new one.
      */
-    PartitionLog startAfresh(LogId id) throws StorageException;
+    PartitionLog startAfresh(LogId id) throws LogException;
 
     /** Deletes damaged files that were set aside more than {@code age} ago, and the oldest beyond {@code most} logs; returns how many logs. */
-    int deleteDamaged(Duration age, int most) throws StorageException;
+    int deleteDamaged(Duration age, int most) throws LogException;
 
     /**
      * Looks whether the files that all logs share still say what was written to them, and writes anew what does not.
      *
      * @return names of those that were damaged
      */
-    List<String> scrub() throws StorageException;
+    List<String> scrub() throws LogException;
 
     /** Deletes what was set aside more than {@code age} ago; returns how many logs. */
-    int deleteStrays(Duration age) throws StorageException;
+    int deleteStrays(Duration age) throws LogException;
 
     /** Writes the checkpoints of all logs, durably. Recovery begins at the recovery points of the last one. */
-    void checkpoint() throws StorageException;
+    void checkpoint() throws LogException;
 
     /** What the file system has left for this process. */
-    long freeBytes() throws StorageException;
+    long freeBytes() throws LogException;
 
     /** Why the directory is offline: a flush has failed (P36) and every log of it with it. */
-    Optional<StorageException> failure();
+    Optional<LogException> failure();
 
     /** Sets who hears, once, on an I/O thread, that the directory went offline. */
-    void onOffline(Consumer<StorageException> listener);
+    void onOffline(Consumer<LogException> listener);
 
     /**
      * Releases what is staged and touches no file: the memory of a simulated process that died. Only on a stepwise pool, whose steps are dropped with it.
@@ -105,5 +105,5 @@ public interface DataDirectory extends AutoCloseable {
 
     /** Writes and flushes what is staged, checkpoints and unlocks. Idempotent. */
     @Override
-    void close() throws StorageException;
+    void close() throws LogException;
 }

@@ -12,7 +12,7 @@ public interface LogListener {
         public void onProgress(long writtenEndOffset, long flushedEndOffset) {}
 
         @Override
-        public void onFailure(StorageException cause, long writtenEndOffset, long flushedEndOffset) {}
+        public void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {}
     };
 
     /**
@@ -26,7 +26,7 @@ public interface LogListener {
      * batches of it), and the log refuses {@link PartitionLog#stage} until {@link PartitionLog#reopen()}. A leader resigns. Both
      * offsets are certain. Called once per failure; no progress follows before a reopen.
      */
-    void onFailure(StorageException cause, long writtenEndOffset, long flushedEndOffset);
+    void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset);
 
     /**
      * A read or the scrub found bytes wrong that were once durable (P34), and they are so. The log goes on; whoever can do without it calls

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>Three sides, three threading rules. <b>Loop side</b>: {@link #stage}, {@link #assignEpoch} and the staged positions belong to the one loop that
  * owns the partition, and never block. <b>Cold side</b>: reads block on files; any thread but a loop may call them, also while the log is written,
  * rolled, shortened or cleaned. <b>Changes</b> return a future: they run on the I/O pool in turn with the log's writes, in the order of their calls,
- * and complete there; a failed one completes with a {@link StorageException}.
+ * and complete there; a failed one completes with a {@link LogException}.
  *
  * <p>Invariants (checked): logStartOffset <= flushedEndOffset <= writtenEndOffset <= stagedEndOffset; offsets are dense (I9).
  *
@@ -91,7 +91,7 @@ public interface PartitionLog {
     Optional<Damage> damage();
 
     /** Why the log refuses {@link #stage} at the moment; cleared by {@link #reopen()}. */
-    Optional<StorageException> failure();
+    Optional<LogException> failure();
 
     /** The high watermark that the next {@link DataDirectory#checkpoint()} writes; only ever lowered by truncation. */
     void checkpointHighWatermark(long highWatermark);
@@ -106,22 +106,21 @@ public interface PartitionLog {
      * first one even when it is larger. Every batch's CRC, density and epoch are checked. The first batch may begin below {@code offset}.
      *
      * @return a new buffer of the allocator, owned by the caller; empty if {@code offset} is at {@code endOffsetExclusive} or beyond
-     * @throws StorageException OUT_OF_RANGE below {@link #logStartOffset()} or above {@link #writtenEndOffset()}; DAMAGED; IO; CLOSED
+     * @throws LogException OUT_OF_RANGE below {@link #logStartOffset()} or above {@link #writtenEndOffset()}; DAMAGED; IO; CLOSED
      */
-    ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator)
-            throws StorageException;
+    ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator) throws LogException;
 
     /**
      * The first record below {@code endOffset}, and not below the log's start, whose timestamp is {@code timestampMillis} or later; timestamps need not
      * be in order.
      */
-    Optional<TimestampOffset> offsetForTimestamp(long timestampMillis, long endOffset) throws StorageException;
+    Optional<TimestampOffset> offsetForTimestamp(long timestampMillis, long endOffset) throws LogException;
 
     /** Shows the header of every written batch that ends above {@code fromOffset}, in order: what the producer state is rebuilt from (P41). */
-    void replayBatches(long fromOffset, BatchVisitor visitor) throws StorageException;
+    void replayBatches(long fromOffset, BatchVisitor visitor) throws LogException;
 
     /** The same of those batches only that end at or below {@code endOffset}. */
-    void replayBatches(long fromOffset, long endOffset, BatchVisitor visitor) throws StorageException;
+    void replayBatches(long fromOffset, long endOffset, BatchVisitor visitor) throws LogException;
 
     /**
      * How far a scrub came.
@@ -137,24 +136,24 @@ public interface PartitionLog {
      * Checks about {@code maxBytes} of what is sealed, from {@code fromOffset} on (0 at first): batches, and what can be built from them, which is built anew
      * if it is damaged. Wrong batches are DAMAGED as in {@link #read}, and the listener hears of them.
      */
-    Scrubbed scrub(long fromOffset, int maxBytes) throws StorageException;
+    Scrubbed scrub(long fromOffset, int maxBytes) throws LogException;
 
     /** The newest intact snapshot at or below the log's end. */
-    default Optional<ProducerSnapshot> latestProducerSnapshot() throws StorageException {
+    default Optional<ProducerSnapshot> latestProducerSnapshot() throws LogException {
         return producerSnapshot(Long.MAX_VALUE);
     }
 
     /** The newest intact snapshot at or below {@code endOffset} and the log's end. */
-    Optional<ProducerSnapshot> producerSnapshot(long endOffset) throws StorageException;
+    Optional<ProducerSnapshot> producerSnapshot(long endOffset) throws LogException;
 
     /** Throws DAMAGED if the snapshot at the log's start cannot be read: no replay gives what it knew (P34, P41). */
-    void checkProducersAtStart() throws StorageException;
+    void checkProducersAtStart() throws LogException;
 
     /**
      * Durably keeps the producer state as of {@code endOffset}, and forgets the ones no longer needed: what stays is the newest at or below the log's start,
      * from which a replica can begin anew, the newest that no truncation can take, and everything above.
      */
-    void writeProducerSnapshot(long endOffset, ByteBuffer state) throws StorageException;
+    void writeProducerSnapshot(long endOffset, ByteBuffer state) throws LogException;
 
     /**
      * Where retention wants the log to begin, at most at {@code highWatermark} (P37, I25) and never before {@link #logStartOffset()}. By age: after the last
@@ -163,7 +162,7 @@ public interface PartitionLog {
      *
      * @param nowMillis by a clock that may be trusted not to jump ahead, see {@link RetentionClock}
      */
-    long retentionStart(long nowMillis, long highWatermark) throws StorageException;
+    long retentionStart(long nowMillis, long highWatermark) throws LogException;
 
     /**
      * Begins a pass of compaction if one is due, and none is under way: see {@link LogSettings#compaction}. Below the high watermark and in sealed

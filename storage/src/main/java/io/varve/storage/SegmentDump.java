@@ -58,14 +58,14 @@ public final class SegmentDump {
     }
 
     /** Shows every batch in the order of the file. */
-    public static void read(FileStore files, Path segment, Consumer<Batch> visitor) throws StorageException {
+    public static void read(FileStore files, Path segment, Consumer<Batch> visitor) throws LogException {
         try (StoreFile file = files.open(segment, FileStore.Mode.READ)) {
             SegmentDump dump = new SegmentDump(file);
             while (dump.position < dump.fileBytes) {
                 visitor.accept(dump.next());
             }
         } catch (IOException e) {
-            throw StorageException.of(segment + ": reading it", e);
+            throw LogException.of(segment + ": reading it", e);
         }
     }
 

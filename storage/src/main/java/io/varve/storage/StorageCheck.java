@@ -38,7 +38,7 @@ public final class StorageCheck {
     public record Finding(Path file, Severity severity, long position, long offset, String problem, String remedy) {}
 
     /** Looks at a directory as {@link DataDirectory} describes it, or at one below its {@code logs}. */
-    public static StorageCheck of(FileStore files, Path path) throws StorageException {
+    public static StorageCheck of(FileStore files, Path path) throws LogException {
         StorageCheck check = new StorageCheck();
         DirectoryCheck.check(files, path, check);
         return check;

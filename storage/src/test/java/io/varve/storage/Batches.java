@@ -42,7 +42,7 @@ final class Batches {
     }
 
     /** "offset:value" of every record, reading in steps of {@code maxBytes}. */
-    static List<String> readAll(PartitionLog log, int maxBytes) throws StorageException {
+    static List<String> readAll(PartitionLog log, int maxBytes) throws LogException {
         List<String> all = new ArrayList<>();
         long next = log.logStartOffset();
         long end = log.writtenEndOffset();

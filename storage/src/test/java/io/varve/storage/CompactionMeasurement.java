@@ -75,7 +75,7 @@ public final class CompactionMeasurement {
         say("appended %d records, %d bytes", began, records, log.sizeBytes());
     }
 
-    private void compact(long mapBytes) throws StorageException {
+    private void compact(long mapBytes) throws LogException {
         for (int pass = 1; ; pass++) {
             long began = System.nanoTime();
             var due = log.compaction(new CompactionRequest(1000, records, mapBytes));
@@ -91,7 +91,7 @@ public final class CompactionMeasurement {
         }
     }
 
-    private void compare() throws StorageException {
+    private void compare() throws LogException {
         long began = System.nanoTime();
         int left = 0;
         for (long next = 0; next < records; ) {

@@ -402,7 +402,7 @@ class CompactionTest {
                 Keyed.compact(log, 1000, 20 + 20 * pass, CompactionRequest.KEY_MAP_BYTES_MIN);
             }
             return false;
-        } catch (StorageException | CompletionException e) {
+        } catch (LogException | CompletionException e) {
             if (files.crashPlanned()) {
                 throw e;
             }
@@ -430,11 +430,11 @@ class CompactionTest {
             int baseSequence,
             int leaderEpoch) {}
 
-    private Header header(long baseOffset) throws StorageException {
+    private Header header(long baseOffset) throws LogException {
         return Objects.requireNonNull(headers().get(baseOffset));
     }
 
-    private Map<Long, Header> headers() throws StorageException {
+    private Map<Long, Header> headers() throws LogException {
         Map<Long, Header> found = new TreeMap<>();
         log.replayBatches(
                 0,

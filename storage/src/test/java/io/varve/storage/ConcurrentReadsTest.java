@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBuf;
 import io.varve.record.BatchReader;
 import io.varve.record.LogRecord;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.RealFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -80,7 +80,7 @@ class ConcurrentReadsTest {
     }
 
     private static Void follow(PartitionLog log, AtomicBoolean writing, int maxBytes, AtomicLong seen)
-            throws StorageException {
+            throws LogException {
         long next = 0;
         while (writing.get() || next < log.writtenEndOffset()) {
             try {
@@ -99,7 +99,7 @@ class ConcurrentReadsTest {
                 } finally {
                     bytes.release();
                 }
-            } catch (StorageException e) {
+            } catch (LogException e) {
                 if (e.kind() != Kind.OUT_OF_RANGE) {
                     throw e;
                 }
@@ -110,13 +110,13 @@ class ConcurrentReadsTest {
         return null;
     }
 
-    private static Void lookUpTimes(PartitionLog log, AtomicBoolean writing) throws StorageException {
+    private static Void lookUpTimes(PartitionLog log, AtomicBoolean writing) throws LogException {
         while (writing.get()) {
             long offset = (log.logStartOffset() + log.writtenEndOffset()) / 2 / 2 * 2;
             try {
                 log.offsetForTimestamp(10_000 + offset, log.writtenEndOffset())
                         .ifPresent(found -> assertThat(found.offset()).isGreaterThanOrEqualTo(offset));
-            } catch (StorageException e) {
+            } catch (LogException e) {
                 assertThat(e.kind()).isEqualTo(Kind.OUT_OF_RANGE);
             }
         }

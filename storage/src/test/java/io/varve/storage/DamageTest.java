@@ -11,7 +11,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.varve.record.BatchHeader;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.testkit.SimFs;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -71,7 +71,7 @@ class DamageTest {
         }
     }
 
-    private static PartitionLog open(SimFs copy) throws StorageException {
+    private static PartitionLog open(SimFs copy) throws LogException {
         return Directories.open(copy, Directories.ROOT, SETTINGS)
                 .find(Directories.LOG)
                 .orElseThrow();
@@ -111,7 +111,7 @@ class DamageTest {
         files.flipBit(first, 8L * BatchHeader.LAST_OFFSET_DELTA_AT); // while the log is in use
         assertThatThrownBy(() -> log.replayBatches(0, (headers, at) -> {}))
                 .isInstanceOfSatisfying(
-                        StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.DAMAGED));
+                        LogException.class, e -> assertThat(e.kind()).isEqualTo(LogException.Kind.DAMAGED));
     }
 
     @Test
@@ -148,7 +148,7 @@ class DamageTest {
             assertThatThrownBy(() -> Batches.readAll(log, 100))
                     .as(what)
                     .isInstanceOfSatisfying(
-                            StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED));
+                            LogException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED));
         } else {
             assertThat(log.damage().get().offset()).as(what).isLessThanOrEqualTo(recoveryPoint);
             assertThatThrownBy(() -> log.read(0, 100, 100, Batches.MEMORY)).hasMessageContaining("damaged");

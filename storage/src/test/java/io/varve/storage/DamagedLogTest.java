@@ -6,7 +6,7 @@ import static io.varve.storage.Batches.produced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +41,7 @@ class DamagedLogTest {
             public void onProgress(long writtenEndOffset, long flushedEndOffset) {}
 
             @Override
-            public void onFailure(StorageException cause, long writtenEndOffset, long flushedEndOffset) {}
+            public void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {}
 
             @Override
             public void onDamageFound(Damage damage) {
@@ -62,7 +62,7 @@ class DamagedLogTest {
         files.flipBit(FOLDER.resolve("00000000000000000000.log"), 8 * 70);
     }
 
-    private void reopen() throws StorageException {
+    private void reopen() throws LogException {
         directory = Directories.open(files, Directories.ROOT, SETTINGS);
         log = directory.find(Directories.LOG).orElseThrow();
     }
@@ -72,7 +72,7 @@ class DamagedLogTest {
         flipFirstBatch();
         assertThatThrownBy(() -> log.read(0, 100, 100, Batches.MEMORY))
                 .isInstanceOfSatisfying(
-                        StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED));
+                        LogException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED));
         assertThat(found).hasSize(1);
         assertThat(found.get(0).offset()).isZero();
         assertThat(found.get(0).detail()).contains("00000000000000000000.log at byte 0", "CRC");
@@ -85,7 +85,7 @@ class DamagedLogTest {
     @Test
     void shouldTellOfDamageThatReplayMet() throws Exception {
         files.flipBit(FOLDER.resolve("00000000000000000000.log"), 8 * 16); // the format version
-        assertThatThrownBy(() -> log.replayBatches(0, (header, position) -> {})).isInstanceOf(StorageException.class);
+        assertThatThrownBy(() -> log.replayBatches(0, (header, position) -> {})).isInstanceOf(LogException.class);
         assertThat(found).hasSize(1);
     }
 
@@ -100,7 +100,7 @@ class DamagedLogTest {
     @Test
     void shouldKnowMarkedDamageAfterRestartAndCutNothing() throws Exception {
         flipFirstBatch();
-        assertThatThrownBy(() -> log.read(0, 100, 100, Batches.MEMORY)).isInstanceOf(StorageException.class);
+        assertThatThrownBy(() -> log.read(0, 100, 100, Batches.MEMORY)).isInstanceOf(LogException.class);
         byte[] last = files.contents(FOLDER.resolve("00000000000000000020.log"));
         log.markDamaged("bad CRC").join();
         assertThat(log.damage()).contains(new Damage(0, "bad CRC"));
@@ -193,7 +193,7 @@ class DamagedLogTest {
                 files.crashAfter(operation, power);
                 try {
                     dying.startAfresh(Directories.LOG);
-                } catch (StorageException died) {
+                } catch (LogException died) {
                     assertThat(died.kind()).isEqualTo(Kind.IO);
                 }
                 interrupted = !files.crashPlanned();

@@ -6,7 +6,7 @@ import static io.varve.storage.Batches.produced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.RealFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -34,14 +34,14 @@ class DataDirectoryTest {
         root = temporary.resolve("data");
     }
 
-    private DataDirectory open() throws StorageException {
+    private DataDirectory open() throws LogException {
         return Directories.open(files, root, LogSettings.DEFAULT);
     }
 
     private static void assertKind(Kind kind, ThrowingCallable call) {
         assertThatThrownBy(call)
                 .isInstanceOfSatisfying(
-                        StorageException.class,
+                        LogException.class,
                         e -> assertThat(e.kind()).as(e.getMessage()).isEqualTo(kind));
     }
 

@@ -18,27 +18,27 @@ final class Directories {
 
     private Directories() {}
 
-    static DataDirectory format(FileStore files, Path path, LogSettings settings) throws StorageException {
+    static DataDirectory format(FileStore files, Path path, LogSettings settings) throws LogException {
         DataDirectory.format(files, path, IDENTITY);
         return open(files, path, settings);
     }
 
-    static DataDirectory open(FileStore files, Path path, LogSettings settings) throws StorageException {
+    static DataDirectory open(FileStore files, Path path, LogSettings settings) throws LogException {
         return open(files, path, settings, IoPool.of(Runnable::run));
     }
 
-    static DataDirectory open(FileStore files, Path path, LogSettings settings, IoPool ioPool) throws StorageException {
+    static DataDirectory open(FileStore files, Path path, LogSettings settings, IoPool ioPool) throws LogException {
         return open(files, path, settings, ioPool, JournalSettings.DEFAULT);
     }
 
     static DataDirectory open(FileStore files, Path path, LogSettings settings, IoPool ioPool, JournalSettings journal)
-            throws StorageException {
+            throws LogException {
         InstantSource clock = InstantSource.fixed(Instant.ofEpochMilli(1_000_000));
         return DataDirectory.open(files, path, new DirectorySettings(ioPool, settings, clock, journal));
     }
 
     /** One pass of retention, as a leader makes it. */
-    static long retain(PartitionLog log, long nowMillis, long highWatermark) throws StorageException {
+    static long retain(PartitionLog log, long nowMillis, long highWatermark) throws LogException {
         return log.expireBelow(log.retentionStart(nowMillis, highWatermark), highWatermark)
                 .join();
     }
@@ -57,7 +57,7 @@ final class Directories {
         }
 
         @Override
-        public synchronized void onFailure(StorageException cause, long writtenEndOffset, long flushedEndOffset) {
+        public synchronized void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {
             written = writtenEndOffset;
             flushed = flushedEndOffset;
             heard.add("failure " + cause.kind() + " " + writtenEndOffset + " " + flushedEndOffset);

@@ -6,7 +6,7 @@ import static io.varve.storage.Batches.produced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.testkit.SimFs;
 import io.varve.storage.testkit.SimFs.Operation;
 import java.nio.file.Path;
@@ -104,7 +104,7 @@ class FullDiskTest {
         fillDisk(0);
         assertThatThrownBy(() -> delete(Directories.LOG))
                 .isInstanceOfSatisfying(
-                        StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DISK_FULL));
+                        LogException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DISK_FULL));
         assertThatThrownBy(() -> pool.directly(() -> directory.create(Directories.LOG, SETTINGS)))
                 .hasMessageContaining("on its way out");
 
@@ -211,7 +211,7 @@ class FullDiskTest {
         PartitionLog other = directory.create(new LogId(Directories.LOG.topicId(), 1), SETTINGS);
         Directories.Listener otherListener = new Directories.Listener();
         other.attach(otherListener);
-        List<StorageException> offline = new java.util.ArrayList<>();
+        List<LogException> offline = new java.util.ArrayList<>();
         directory.onOffline(offline::add);
         stage("c");
         files.failAfter(Operation.FORCE, 1);
@@ -239,7 +239,7 @@ class FullDiskTest {
 
     @Test
     void shouldGoOfflineWhenTheCatalogueCannotBeFlushed() throws Exception {
-        List<StorageException> offline = new java.util.ArrayList<>();
+        List<LogException> offline = new java.util.ArrayList<>();
         directory.onOffline(offline::add);
         files.failAfter(Operation.FORCE, 1);
         LogId second = new LogId(Directories.LOG.topicId(), 1);
@@ -300,7 +300,7 @@ class FullDiskTest {
 
     @Test
     void shouldSayDiskFullAsAKind() {
-        assertThat(StorageException.of("x", new java.io.IOException("No space left on device"))
+        assertThat(LogException.of("x", new java.io.IOException("No space left on device"))
                         .kind())
                 .isEqualTo(Kind.DISK_FULL);
     }

@@ -117,7 +117,7 @@ class IdleLogTest {
             disk.clearFaults();
             opened.close();
             return true;
-        } catch (StorageException e) {
+        } catch (LogException e) {
             return false;
         }
     }

@@ -36,7 +36,7 @@ record Keyed(long offset, @Nullable String key, @Nullable String value, long tim
 
     /** Runs a whole pass, on a pool that needs no help. */
     static Optional<CompactionReport> compact(PartitionLog log, long now, long highWatermark, long mapBytes)
-            throws StorageException {
+            throws LogException {
         Optional<CompactionPass> due = log.compaction(new CompactionRequest(now, highWatermark, mapBytes));
         if (due.isEmpty()) {
             return Optional.empty();
@@ -49,7 +49,7 @@ record Keyed(long offset, @Nullable String key, @Nullable String value, long tim
         }
     }
 
-    static List<Keyed> readAll(PartitionLog log) throws StorageException {
+    static List<Keyed> readAll(PartitionLog log) throws LogException {
         List<Keyed> all = new ArrayList<>();
         long next = log.logStartOffset();
         long end = log.writtenEndOffset();

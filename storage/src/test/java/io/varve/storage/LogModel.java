@@ -50,7 +50,7 @@ final class LogModel implements LogListener {
     long startCeiling;
     int epoch = 1;
     boolean failed;
-    StorageException.Kind failure = StorageException.Kind.CLOSED;
+    LogException.Kind failure = LogException.Kind.CLOSED;
 
     LogModel(LogId id) {
         this.id = id;
@@ -66,7 +66,7 @@ final class LogModel implements LogListener {
     }
 
     @Override
-    public void onFailure(StorageException cause, long writtenEndOffset, long flushedEndOffset) {
+    public void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {
         onProgress(writtenEndOffset, flushedEndOffset);
         failed = true;
         failure = cause.kind();
@@ -110,7 +110,7 @@ final class LogModel implements LogListener {
     }
 
     /** The log came back: it must hold what was promised, and nothing that was not staged. */
-    void checkReopened(PartitionLog log, long floor) throws StorageException {
+    void checkReopened(PartitionLog log, long floor) throws LogException {
         assertThat(log.damage()).isEmpty();
         assertThat(log.writtenEndOffset()).as("end").isBetween(floor, (long) records.size());
         assertThat(log.flushedEndOffset()).isEqualTo(log.writtenEndOffset());
@@ -129,7 +129,7 @@ final class LogModel implements LogListener {
         checkSnapshot(log);
     }
 
-    void checkReads(PartitionLog log, int maxBytes) throws StorageException {
+    void checkReads(PartitionLog log, int maxBytes) throws LogException {
         List<String> found = Batches.readAll(log, maxBytes);
         List<Integer> offsets = new ArrayList<>();
         for (String record : found) {
@@ -161,7 +161,7 @@ final class LogModel implements LogListener {
     }
 
     /** A pass has come so far. */
-    void checkCompacted(PartitionLog log, long compactedTo) throws StorageException {
+    void checkCompacted(PartitionLog log, long compactedTo) throws LogException {
         checkReads(log, 500);
         for (int offset : present) {
             assertThat(offset < compactedTo && isSuperseded(offset, compactedTo))
@@ -187,7 +187,7 @@ final class LogModel implements LogListener {
     }
 
     /** Against a scan of everything. */
-    void checkTime(PartitionLog log, long timestamp) throws StorageException {
+    void checkTime(PartitionLog log, long timestamp) throws LogException {
         TreeMap<Integer, Long> found = new TreeMap<>();
         for (int i : present) {
             if (found.isEmpty() && timestamps.get(i) >= timestamp) {
@@ -202,7 +202,7 @@ final class LogModel implements LogListener {
     }
 
     /** What is gone by age is old or below something old; and unless size took more, what comes next is not old. */
-    void checkExpiry(PartitionLog log, long start, long highWatermark, long cutoff) throws StorageException {
+    void checkExpiry(PartitionLog log, long start, long highWatermark, long cutoff) throws LogException {
         boolean bySize = log.sizeBytes() > log.settings().retentionBytes();
         if (!bySize && start > log.logStartOffset()) {
             assertThat(timestamps.subList((int) log.logStartOffset(), (int) start))
@@ -227,7 +227,7 @@ final class LogModel implements LogListener {
                 end + "/" + records.subList(0, (int) end).hashCode());
     }
 
-    private void checkSnapshot(PartitionLog log) throws StorageException {
+    private void checkSnapshot(PartitionLog log) throws LogException {
         Optional<ProducerSnapshot> snapshot = log.latestProducerSnapshot();
         if (snapshot.isPresent()) {
             long end = snapshot.get().endOffset();

@@ -5,7 +5,7 @@ import static io.varve.storage.Batches.at;
 import static io.varve.storage.Batches.produced;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.testkit.SimFs;
 import io.varve.storage.testkit.SimFs.Operation;
 import java.nio.ByteBuffer;
@@ -217,7 +217,7 @@ class LogResetTest {
             public void onProgress(long writtenEndOffset, long flushedEndOffset) {}
 
             @Override
-            public void onFailure(StorageException cause, long writtenEndOffset, long flushedEndOffset) {
+            public void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {
                 failures.add(cause.kind());
             }
         });

@@ -3,7 +3,7 @@ package io.varve.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -181,7 +181,7 @@ final class LogRot {
                 at = log.scrub(at.nextOffset(), SCRUB_BYTES);
             }
             return false;
-        } catch (StorageException e) {
+        } catch (LogException e) {
             assertThat(e.kind()).isEqualTo(Kind.DAMAGED);
             return true;
         }
@@ -191,7 +191,7 @@ final class LogRot {
     private static void checkReadsOrRefusal(LogModel model, PartitionLog log) throws Exception {
         try {
             model.checkReads(log, 300);
-        } catch (StorageException e) {
+        } catch (LogException e) {
             assertThat(e.kind()).isEqualTo(Kind.DAMAGED);
         }
     }

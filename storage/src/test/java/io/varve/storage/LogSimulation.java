@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.testkit.SimFs;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -78,7 +78,7 @@ final class LogSimulation {
                     return opened;
                 }
                 opened.abandon(); // it died after all that had to succeed
-            } catch (StorageException e) {
+            } catch (LogException e) {
                 assertThat(files.process()).as("died while it opened").isNotEqualTo(process);
             }
             pool.forget();
@@ -197,7 +197,7 @@ final class LogSimulation {
                 pass.step(1 + random.nextInt(3000), clock);
                 pool.step();
             }
-        } catch (StorageException e) {
+        } catch (LogException e) {
             model.pass = null;
             boolean explained = e.kind() == Kind.OUT_OF_RANGE || e.kind() == Kind.CLOSED || e.kind() == Kind.DAMAGED;
             assertThat(explained || faults).as(e.getMessage()).isTrue();
@@ -221,7 +221,7 @@ final class LogSimulation {
             future.join();
             return true;
         } catch (CompletionException e) {
-            assertThat(e.getCause()).isInstanceOf(StorageException.class);
+            assertThat(e.getCause()).isInstanceOf(LogException.class);
             return false;
         }
     }
@@ -275,7 +275,7 @@ final class LogSimulation {
         try {
             wanted = log.retentionStart(clock, highWatermark);
             model.checkExpiry(log, wanted, highWatermark, clock - log.settings().retentionMillis());
-        } catch (StorageException e) {
+        } catch (LogException e) {
             assertThat(faults).isTrue();
             return;
         }
@@ -290,7 +290,7 @@ final class LogSimulation {
         log.checkpointHighWatermark(Math.max(log.logStartOffset(), model.written));
         try {
             directory.checkpoint();
-        } catch (StorageException e) {
+        } catch (LogException e) {
             assertThat(faults).isTrue();
         }
     }
@@ -301,7 +301,7 @@ final class LogSimulation {
         }
         try {
             log.writeProducerSnapshot(model.records.size(), model.state(model.records.size()));
-        } catch (StorageException e) {
+        } catch (LogException e) {
             assertThat(faults).isTrue();
         }
     }
@@ -310,7 +310,7 @@ final class LogSimulation {
         try {
             model.checkReads(log, 1 + random.nextInt(2000));
             model.checkTime(log, clock - random.nextInt(300));
-        } catch (StorageException e) {
+        } catch (LogException e) {
             assertThat(e.kind()).isEqualTo(Kind.IO);
             assertThat(faults).isTrue();
         }
@@ -423,13 +423,13 @@ final class LogSimulation {
         try {
             model.checkReopened(log, rot.floor(model, floor));
             log.attach(model);
-        } catch (StorageException e) {
+        } catch (LogException e) {
             giveUp(model, log, e);
         }
     }
 
     /** There are other copies of what rotted. */
-    private void giveUp(LogModel model, PartitionLog log, StorageException found) throws Exception {
+    private void giveUp(LogModel model, PartitionLog log, LogException found) throws Exception {
         assertThat(found.kind() == Kind.DAMAGED && rot.mayHitBatchesOf(model.id))
                 .as(found.getMessage())
                 .isTrue();

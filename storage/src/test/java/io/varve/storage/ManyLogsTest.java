@@ -24,7 +24,7 @@ class ManyLogsTest {
         return logs;
     }
 
-    private static DataDirectory reopened(SimFs disk) throws StorageException {
+    private static DataDirectory reopened(SimFs disk) throws LogException {
         return Directories.open(disk.newProcess(), ROOT, LogSettings.DEFAULT);
     }
 
@@ -52,7 +52,7 @@ class ManyLogsTest {
             DataDirectory directory = Directories.format(disk.newProcess(), ROOT, LogSettings.DEFAULT);
             directory.create(LOG, LogSettings.DEFAULT);
             disk.crashAfter(2, true); // written, and not flushed
-            assertThatThrownBy(() -> directory.createAll(logs(100))).isInstanceOf(StorageException.class);
+            assertThatThrownBy(() -> directory.createAll(logs(100))).isInstanceOf(LogException.class);
 
             try (DataDirectory again = reopened(disk)) {
                 assertThat(again.logs()).as("seed " + seed).containsKey(LOG);
@@ -69,7 +69,7 @@ class ManyLogsTest {
         SimFs disk = new SimFs(1);
         DataDirectory directory = Directories.format(disk.newProcess(), ROOT, LogSettings.DEFAULT);
         disk.setCapacityBytes(disk.usedBytes() + 16_384);
-        assertThatThrownBy(() -> directory.createAll(logs(1_000))).isInstanceOf(StorageException.class);
+        assertThatThrownBy(() -> directory.createAll(logs(1_000))).isInstanceOf(LogException.class);
         assertThat(disk.contents(ROOT.resolve("catalogue"))).hasSizeGreaterThan(1_000);
         disk.setCapacityBytes(Long.MAX_VALUE);
 

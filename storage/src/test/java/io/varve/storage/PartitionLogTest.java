@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.RealFiles;
 import io.varve.storage.testkit.SimFs;
 import java.nio.ByteBuffer;
@@ -107,7 +107,7 @@ class PartitionLogTest {
         stale.release();
         assertThatThrownBy(() -> log.read(3, 10, 10, PooledByteBufAllocator.DEFAULT))
                 .isInstanceOfSatisfying(
-                        StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.OUT_OF_RANGE));
+                        LogException.class, e -> assertThat(e.kind()).isEqualTo(Kind.OUT_OF_RANGE));
     }
 
     @Test
@@ -124,7 +124,7 @@ class PartitionLogTest {
         nothing.release();
     }
 
-    private static long endOf(PartitionLog log, long offset, long end) throws StorageException {
+    private static long endOf(PartitionLog log, long offset, long end) throws LogException {
         ByteBuf bytes = log.read(offset, 10_000, end, PooledByteBufAllocator.DEFAULT);
         try {
             ByteBuffer run = bytes.nioBuffer();

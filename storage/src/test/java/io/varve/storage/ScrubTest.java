@@ -6,8 +6,8 @@ import static io.varve.storage.Batches.produced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.PartitionLog.Scrubbed;
-import io.varve.storage.StorageException.Kind;
 import io.varve.storage.testkit.SimFs;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -43,7 +43,7 @@ class ScrubTest {
             public void onProgress(long writtenEndOffset, long flushedEndOffset) {}
 
             @Override
-            public void onFailure(StorageException cause, long writtenEndOffset, long flushedEndOffset) {}
+            public void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {}
 
             @Override
             public void onDamageFound(Damage damage) {
@@ -59,7 +59,7 @@ class ScrubTest {
     }
 
     /** A whole pass; what it repaired. */
-    private int pass(int maxBytes) throws StorageException {
+    private int pass(int maxBytes) throws LogException {
         int repaired = 0;
         long bytes = 0;
         Scrubbed step = log.scrub(0, maxBytes);
@@ -100,8 +100,7 @@ class ScrubTest {
                 assertThatThrownBy(() -> pass(200))
                         .as("%s byte %d", segment, i)
                         .isInstanceOfSatisfying(
-                                StorageException.class,
-                                e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED));
+                                LogException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED));
                 assertThat(found).hasValue(++flips);
                 files.flipBit(segment, 8L * i + i % 8);
             }

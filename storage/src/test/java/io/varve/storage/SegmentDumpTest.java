@@ -27,7 +27,7 @@ class SegmentDumpTest {
         }
     }
 
-    private List<SegmentDump.Batch> dump() throws StorageException {
+    private List<SegmentDump.Batch> dump() throws LogException {
         List<SegmentDump.Batch> all = new ArrayList<>();
         SegmentDump.read(files, SEGMENT, all::add);
         return all;

@@ -44,7 +44,7 @@ class SteppedIoTest {
         assertThat(Chunk.openCount()).isZero();
     }
 
-    private DataDirectory open() throws StorageException {
+    private DataDirectory open() throws LogException {
         return Directories.open(files.newProcess(), Directories.ROOT, SETTINGS, pool);
     }
 
@@ -160,7 +160,7 @@ class SteppedIoTest {
             }
 
             @Override
-            public void onFailure(StorageException cause, long writtenEndOffset, long flushedEndOffset) {}
+            public void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {}
         });
         stage("a");
         step();

@@ -37,7 +37,7 @@ class StorageCheckTest {
         directory.checkpoint();
     }
 
-    private List<Finding> findings(Path path) throws StorageException {
+    private List<Finding> findings(Path path) throws LogException {
         return StorageCheck.of(files, path).findings();
     }
 

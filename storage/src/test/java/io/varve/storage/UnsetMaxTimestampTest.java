@@ -163,7 +163,7 @@ class UnsetMaxTimestampTest {
         int lastBatch = files.contents(segmentFile(SEALED, "log")).length - 70;
         files.flipBit(segmentFile(SEALED, "log"), 8L * (lastBatch + BatchHeader.MAGIC_AT));
 
-        assertThatThrownBy(() -> log.retentionStart(NOW + 2 * HOUR, 14)).isInstanceOf(StorageException.class);
+        assertThatThrownBy(() -> log.retentionStart(NOW + 2 * HOUR, 14)).isInstanceOf(LogException.class);
         assertThat(log.retentionStart(NOW, 14)).isZero();
         assertThat(log.retentionStart(NOW + 2 * HOUR, 14)).isEqualTo(14);
     }
@@ -183,7 +183,7 @@ class UnsetMaxTimestampTest {
         PartitionLog log = log(SEALED);
         files.flipBit(segmentFile(SEALED, "log"), 8L * BatchHeader.MAGIC_AT);
 
-        assertThatThrownBy(() -> log.retentionStart(NOW + 2 * HOUR, 14)).isInstanceOf(StorageException.class);
+        assertThatThrownBy(() -> log.retentionStart(NOW + 2 * HOUR, 14)).isInstanceOf(LogException.class);
         assertThat(log.retentionStart(NOW + 2 * HOUR, 14)).isEqualTo(14);
     }
 
@@ -224,11 +224,11 @@ class UnsetMaxTimestampTest {
         directory = Directories.open(files.newProcess(), Directories.ROOT, SETTINGS);
     }
 
-    private static Optional<Long> find(PartitionLog log, long timestamp) throws StorageException {
+    private static Optional<Long> find(PartitionLog log, long timestamp) throws LogException {
         return log.offsetForTimestamp(timestamp, Long.MAX_VALUE).map(TimestampOffset::offset);
     }
 
-    private static Optional<CompactionReport> compact(PartitionLog log, long now) throws StorageException {
+    private static Optional<CompactionReport> compact(PartitionLog log, long now) throws LogException {
         return Keyed.compact(log, now, log.writtenEndOffset(), CompactionRequest.KEY_MAP_BYTES_MIN);
     }
 }

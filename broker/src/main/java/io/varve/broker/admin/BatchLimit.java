@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.admin;
 
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -15,16 +15,17 @@ final class BatchLimit {
     private BatchLimit() {}
 
     static Optional<Error> problem(int maxBatchBytes, String topic, Map<String, String> configs) {
-        String wanted = configs.get(TopicConfigs.MAX_MESSAGE_BYTES);
+        String wanted = configs.get(TopicConfigCatalog.MAX_MESSAGE_BYTES);
         if (wanted == null
-                || TopicConfigs.problem(TopicConfigs.MAX_MESSAGE_BYTES, wanted).isPresent()
+                || TopicConfigCatalog.problem(TopicConfigCatalog.MAX_MESSAGE_BYTES, wanted)
+                        .isPresent()
                 || Long.parseLong(wanted) <= maxBatchBytes) {
             return Optional.empty(); // The controller reports a value that is not a number.
         }
         return Optional.of(ErrorReasons.error(
                 ErrorReason.ERROR_REASON_INVALID_CONFIG,
                 "topic %s: %s = %s is more than this node takes, %d"
-                        .formatted(topic, TopicConfigs.MAX_MESSAGE_BYTES, wanted, maxBatchBytes),
+                        .formatted(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES, wanted, maxBatchBytes),
                 "set max.batch.bytes of the nodes first",
                 Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("topic", topic, "limit", Integer.toString(maxBatchBytes))));

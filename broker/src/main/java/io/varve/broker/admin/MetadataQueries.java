@@ -6,7 +6,7 @@ import io.varve.broker.security.Caller;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicLimits;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.Uuids;
@@ -129,8 +129,8 @@ public final class MetadataQueries {
         var answer = TopicMetadata.newBuilder()
                 .setName(topic.name())
                 .setTopicId(Uuids.toBytes(topic.id()))
-                .setMaxMessageBytes((int) TopicConfigs.number(topic, TopicConfigs.MAX_MESSAGE_BYTES))
-                .setCompacted(TopicConfigs.isCompacted(topic));
+                .setMaxMessageBytes((int) TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES))
+                .setCompacted(TopicConfigCatalog.isCompacted(topic));
         topic.partitions()
                 .forEach(p -> answer.addPartitions(PartitionMetadata.newBuilder()
                         .setPartition(p.partition())

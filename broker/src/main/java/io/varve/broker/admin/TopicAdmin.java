@@ -13,7 +13,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.KafkaConfigs;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
@@ -106,9 +106,10 @@ public final class TopicAdmin {
     private NewTopicSpec spec(NewTopic topic) {
         Map<String, String> configs = new TreeMap<>(context.node().topicDefaults());
         configs.putAll(topic.getConfigsMap());
-        configs.replaceAll(TopicConfigs::plain);
-        if (KafkaConfigs.flushLimit(configs).isPresent() && !topic.containsConfigs(TopicConfigs.DURABILITY)) {
-            configs.remove(TopicConfigs.DURABILITY); // A topic that asks for flushes overrides the node's default.
+        configs.replaceAll(TopicConfigCatalog::plain);
+        if (KafkaConfigs.flushLimit(configs).isPresent() && !topic.containsConfigs(TopicConfigCatalog.DURABILITY)) {
+            configs.remove(
+                    TopicConfigCatalog.DURABILITY); // A topic that asks for flushes overrides the node's default.
         }
         NewTopicSpec spec =
                 NewTopicSpec.of(topic.getName(), topic.getPartitions(), topic.getReplicationFactor(), configs);
@@ -257,7 +258,7 @@ public final class TopicAdmin {
         if (topic.internal()) {
             return ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION;
         }
-        if (!TopicConfigs.isDeleted(topic)) {
+        if (!TopicConfigCatalog.isDeleted(topic)) {
             return ErrorReason.ERROR_REASON_POLICY_VIOLATION;
         }
         PartitionStatus status =

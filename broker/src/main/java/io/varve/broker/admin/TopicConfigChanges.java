@@ -6,7 +6,7 @@ import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.machine.FeatureLevels;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -32,7 +32,7 @@ final class TopicConfigChanges {
             AdminContext context, Caller caller, TopicConfigChange change, boolean validateOnly) {
         String name = change.getTopic();
         SortedMap<String, String> set = new TreeMap<>(change.getSetMap());
-        set.replaceAll(TopicConfigs::plain);
+        set.replaceAll(TopicConfigCatalog::plain);
         MetadataImage image = context.image().get();
         Optional<TopicImage> before = image.topic(name);
         Optional<Error> problem = mistake(change)
@@ -93,7 +93,7 @@ final class TopicConfigChanges {
                             .formatted(
                                     change.getTopic(),
                                     names,
-                                    TopicConfigs.accepted().size())));
+                                    TopicConfigCatalog.accepted().size())));
         }
         return change.getUnsetList().stream()
                 .filter(change::containsSet)

@@ -3,8 +3,8 @@ package io.varve.broker.admin;
 
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.ConfigKey;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.metadata.topic.TopicConfigKey;
 import io.varve.proto.v1.ChangedConfig;
 import io.varve.proto.v1.ConfigSource;
 import io.varve.proto.v1.ConfigValue;
@@ -25,15 +25,15 @@ final class TopicConfigDescriptions {
         if (topic.isEmpty()) {
             return answer.setError(AdminErrors.unknownTopic(name)).build();
         }
-        TopicConfigs.of(topic.get()).forEach(key -> answer.addConfigs(value(topic.get(), key)));
+        TopicConfigCatalog.of(topic.get()).forEach(key -> answer.addConfigs(value(topic.get(), key)));
         return answer.build();
     }
 
-    private static ConfigValue value(TopicImage topic, ConfigKey key) {
+    private static ConfigValue value(TopicImage topic, TopicConfigKey key) {
         return ConfigValue.newBuilder()
                 .setName(key.name())
-                .setValue(TopicConfigs.value(topic, key.name()))
-                .setDefaultValue(TopicConfigs.defaultValue(topic, key.name()))
+                .setValue(TopicConfigCatalog.value(topic, key.name()))
+                .setDefaultValue(TopicConfigCatalog.defaultValue(topic, key.name()))
                 .setSource(source(topic.configs().containsKey(key.name())))
                 .setUnit(key.unit())
                 .setFixed(key.fixedAtCreation())
@@ -41,14 +41,14 @@ final class TopicConfigDescriptions {
     }
 
     static List<io.varve.proto.v1.ConfigKey> keys() {
-        return TopicConfigs.accepted().values().stream()
+        return TopicConfigCatalog.accepted().values().stream()
                 .map(key -> io.varve.proto.v1.ConfigKey.newBuilder()
                         .setName(key.name())
                         .setDefaultValue(key.defaultValue())
                         .setUnit(key.unit())
                         .setAllowed(key.kind().allowed())
                         .setMeaning(key.meaning())
-                        .setTakesEffect(TopicConfigs.takesEffect(key.name()))
+                        .setTakesEffect(TopicConfigCatalog.takesEffect(key.name()))
                         .build())
                 .toList();
     }
@@ -58,10 +58,10 @@ final class TopicConfigDescriptions {
         List<ChangedConfig> changed = new ArrayList<>();
         changes.forEach((name, value) -> changed.add(ChangedConfig.newBuilder()
                 .setName(name)
-                .setBefore(TopicConfigs.value(before, name))
-                .setAfter(Objects.requireNonNull(value.orElseGet(() -> TopicConfigs.defaultValue(before, name))))
+                .setBefore(TopicConfigCatalog.value(before, name))
+                .setAfter(Objects.requireNonNull(value.orElseGet(() -> TopicConfigCatalog.defaultValue(before, name))))
                 .setSource(source(value.isPresent()))
-                .setTakesEffect(TopicConfigs.takesEffect(name))
+                .setTakesEffect(TopicConfigCatalog.takesEffect(name))
                 .build()));
         return changed;
     }

@@ -6,8 +6,8 @@ import io.varve.broker.inspection.LeaderQueries;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.ConfigKey;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.metadata.topic.TopicConfigKey;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.ConfigEntry;
@@ -41,11 +41,11 @@ record TopicDescriptions(LeaderQueries leaders) {
                 .mapToInt(PartitionImage::effectiveMinIsr)
                 .findFirst()
                 .ifPresent(description::setMinInsyncReplicas);
-        TopicConfigs.of(topic).stream()
-                .map(ConfigKey::name)
+        TopicConfigCatalog.of(topic).stream()
+                .map(TopicConfigKey::name)
                 .forEach(config -> description.addConfigs(ConfigEntry.newBuilder()
                         .setName(config)
-                        .setValue(TopicConfigs.value(topic, config))
+                        .setValue(TopicConfigCatalog.value(topic, config))
                         .setIsDefault(!topic.configs().containsKey(config))));
         return Futures.all(topic.partitions().stream()
                         .map(p -> describe(topic.id(), p))

@@ -10,7 +10,7 @@ import io.varve.metadata.Controller;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import java.util.List;
@@ -121,9 +121,9 @@ public final class InternalTopicCreator {
 
     private CompletableFuture<Void> create() {
         Map<String, String> configs = Map.of(
-                TopicConfigs.CLEANUP_POLICY, "compact",
-                TopicConfigs.SEGMENT_BYTES, Integer.toString(SEGMENT_BYTES),
-                TopicConfigs.MAX_MESSAGE_BYTES, Integer.toString(maxBatchBytes));
+                TopicConfigCatalog.CLEANUP_POLICY, "compact",
+                TopicConfigCatalog.SEGMENT_BYTES, Integer.toString(SEGMENT_BYTES),
+                TopicConfigCatalog.MAX_MESSAGE_BYTES, Integer.toString(maxBatchBytes));
         NewTopicSpec spec = new NewTopicSpec(
                 topic.name(), topic.shards(), replicas(image.get()), new TreeMap<>(configs), List.of(), true);
         return controller.createTopics(List.of(spec), false).thenAccept(results -> {

@@ -7,7 +7,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.Scatter;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardAppendRequest;
 import io.varve.proto.internal.v1.ForwardAppendResponse;
@@ -94,7 +94,7 @@ public final class RecordAppends {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST, "topic " + topic.name() + ": no records to append");
         }
-        if (TopicConfigs.isCompacted(topic)) {
+        if (TopicConfigCatalog.isCompacted(topic)) {
             requireKeys(topic, request);
         }
         if (request.hasPartition()) {

@@ -16,7 +16,7 @@ import io.varve.node.registration.BrokerEpochs;
 import io.varve.node.registration.BrokerSession;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.storage.DataDirectory;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -47,8 +47,7 @@ final class BrokerStep implements NodeStep {
     private final BooleanSupplier stopWanted;
     private final Consumer<StartFailure> onEnd;
     private volatile Consumer<Boolean> onIsolated = isolated -> {}; // volatile: set at the start, read by the session
-    private volatile Consumer<StorageException> onOffline =
-            cause -> {}; // volatile: set at the start, read by I/O threads
+    private volatile Consumer<LogException> onOffline = cause -> {}; // volatile: set at the start, read by I/O threads
     private volatile BooleanSupplier diskNearlyFull = () -> false; // volatile: set at the start, read by the session
     private @Nullable BrokerSession session;
     private volatile boolean running; // volatile: written at the start, read by the session
@@ -151,7 +150,7 @@ final class BrokerStep implements NodeStep {
     }
 
     /** Who hears, once and on an I/O thread, that the data directory went offline. */
-    void onOffline(Consumer<StorageException> listener) {
+    void onOffline(Consumer<LogException> listener) {
         onOffline = listener;
     }
 

@@ -6,7 +6,7 @@ import io.varve.node.registration.BrokerEpochs;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.DirectorySettings;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import io.varve.storage.file.FileStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,10 +51,10 @@ final class DataDirectoryStep implements NodeStep {
             // one that has it took it long ago.
             stoppedCleanly = epochs.takeCleanStop();
             directory = DataDirectory.open(files, path, DirectorySettings.of(io));
-        } catch (StorageException e) {
+        } catch (LogException e) {
             throw StorageFailures.toStartFailure(path, e);
         } catch (IOException e) {
-            throw StorageFailures.toStartFailure(path, StorageException.of("directory " + path, e));
+            throw StorageFailures.toStartFailure(path, LogException.of("directory " + path, e));
         }
         LOG.info(
                 "data directory {}: last stop {}, {} logs, {} of them damaged",

@@ -10,7 +10,7 @@ import io.varve.node.config.NodeConfig;
 import io.varve.proto.Uuids;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.RealFiles;
 import java.io.IOException;
@@ -61,7 +61,7 @@ public final class NodeFormat {
             DataDirectory.format(FILES, directory, identity);
             formatRaft(config, identity, formation);
             return identity;
-        } catch (StorageException e) {
+        } catch (LogException e) {
             throw StorageFailures.toStartFailure(directory, e);
         }
     }
@@ -71,16 +71,16 @@ public final class NodeFormat {
         Path directory = config.storage().directory();
         try {
             return identify(directory).isPresent();
-        } catch (StorageException e) {
+        } catch (LogException e) {
             throw StorageFailures.toStartFailure(directory, e);
         }
     }
 
-    private static Optional<DirectoryIdentity> identify(Path directory) throws StorageException {
+    private static Optional<DirectoryIdentity> identify(Path directory) throws LogException {
         try {
             return Optional.of(DataDirectory.identify(FILES, directory));
-        } catch (StorageException e) {
-            if (e.kind() == StorageException.Kind.NOT_FORMATTED) {
+        } catch (LogException e) {
+            if (e.kind() == LogException.Kind.NOT_FORMATTED) {
                 return Optional.empty();
             }
             throw e;

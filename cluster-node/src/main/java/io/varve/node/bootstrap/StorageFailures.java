@@ -2,7 +2,7 @@
 package io.varve.node.bootstrap;
 
 import io.varve.node.bootstrap.StartFailure.Reason;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.nio.file.Path;
 
 /** Turns what can go wrong with the data directory into a sentence. */
@@ -10,7 +10,7 @@ final class StorageFailures {
 
     private StorageFailures() {}
 
-    static StartFailure toStartFailure(Path directory, StorageException e) {
+    static StartFailure toStartFailure(Path directory, LogException e) {
         String message = String.valueOf(e.getMessage());
         return switch (e.kind()) {
             case LOCKED ->

@@ -11,7 +11,7 @@ import io.varve.node.upkeep.Compactor;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.NodeRetentionClock;
 import io.varve.node.upkeep.Upkeep;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import io.varve.storage.file.RealFiles;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
@@ -55,7 +55,7 @@ final class UpkeepStep implements NodeStep {
     }
 
     @Override
-    public void start() throws StorageException {
+    public void start() throws LogException {
         Upkeep upkeep = new Upkeep(
                 data.directory(),
                 partitions.partitions().table(),

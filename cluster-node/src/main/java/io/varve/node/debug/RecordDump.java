@@ -7,8 +7,8 @@ import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.core.util.MinimalPrettyPrinter;
 import io.varve.record.BatchReader;
 import io.varve.record.LogRecord;
+import io.varve.storage.LogException;
 import io.varve.storage.SegmentDump;
-import io.varve.storage.StorageException;
 import io.varve.storage.file.RealFiles;
 import java.io.IOException;
 import java.io.Writer;
@@ -43,7 +43,7 @@ public final class RecordDump {
     }
 
     /** All segments of a partition's directory in the order of their offsets; a file is a segment. */
-    public void print(Path path) throws IOException, StorageException {
+    public void print(Path path) throws IOException, LogException {
         for (Path segment : Files.isDirectory(path) ? segments(path) : List.of(path)) {
             try (FileChannel bytes = FileChannel.open(segment)) {
                 String log = partitionOf(segment);

@@ -2,8 +2,8 @@
 package io.varve.node.partition;
 
 import io.varve.metadata.image.ReplicaId;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +30,7 @@ final class Departures {
 
     /** What is done to its files when nobody uses them any more. */
     interface Farewell {
-        void run() throws StorageException;
+        void run() throws LogException;
     }
 
     /** What became of the files. */
@@ -69,7 +69,7 @@ final class Departures {
         try {
             farewell.run();
             return Outcome.GONE;
-        } catch (StorageException e) {
+        } catch (LogException e) {
             boolean again = e.kind() == Kind.DISK_FULL;
             if (isFirst || !again) {
                 LOG.error(

@@ -19,10 +19,10 @@ import io.varve.replication.PartitionRuntime;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.EpochEntry;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -156,7 +156,7 @@ final class RoleTransitions {
         }
         try {
             directory.createAll(wanted);
-        } catch (StorageException e) {
+        } catch (LogException e) {
             LOG.debug("{} logs cannot be created together; each says why when it is opened", wanted.size(), e);
         }
     }
@@ -213,7 +213,7 @@ final class RoleTransitions {
             Partition partition = Partition.open(name, settings.replica(), log, runtime);
             table.put(new HostedPartition(topic.get().name(), partition, log));
             return Optional.of(partition);
-        } catch (StorageException e) {
+        } catch (LogException e) {
             LOG.error("partition {}: its log cannot be created, trying again", name, e);
             unfinished.put(id, change);
             return Optional.empty();
@@ -285,7 +285,7 @@ final class RoleTransitions {
                         name,
                         logId(replica));
                 damaged.started(replica);
-            } catch (StorageException e) {
+            } catch (LogException e) {
                 LOG.error("partition {}: its damaged files cannot be set aside, trying again", name, e);
                 damaged.notStarted(replica);
             }

@@ -2,7 +2,7 @@
 package io.varve.node.partition;
 
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.TimestampBounds;
 import io.varve.storage.CompactionSettings;
@@ -25,39 +25,40 @@ public record TopicSettings(UUID topicId, SortedMap<String, String> configs, Log
 
     private static LogSettings log(TopicImage topic) {
         CompactionSettings compaction = compaction(topic);
-        boolean deleted = TopicConfigs.isDeleted(topic);
-        long segmentMillis = TopicConfigs.number(topic, TopicConfigs.SEGMENT_MS);
+        boolean deleted = TopicConfigCatalog.isDeleted(topic);
+        long segmentMillis = TopicConfigCatalog.number(topic, TopicConfigCatalog.SEGMENT_MS);
         return new LogSettings(
                 topic.durability(),
-                (int) TopicConfigs.number(topic, TopicConfigs.SEGMENT_BYTES),
+                (int) TopicConfigCatalog.number(topic, TopicConfigCatalog.SEGMENT_BYTES),
                 // only sealed segments are compacted
                 Duration.ofMillis(
                         compaction.enabled() ? Math.min(segmentMillis, compaction.maxLagMillis()) : segmentMillis),
-                (int) TopicConfigs.number(topic, TopicConfigs.INDEX_INTERVAL_BYTES),
+                (int) TopicConfigCatalog.number(topic, TopicConfigCatalog.INDEX_INTERVAL_BYTES),
                 LogSettings.DEFAULT.maxBatchBytes(),
-                deleted ? TopicConfigs.number(topic, TopicConfigs.RETENTION_BYTES) : LogSettings.UNLIMITED,
-                deleted ? TopicConfigs.number(topic, TopicConfigs.RETENTION_MS) : LogSettings.UNLIMITED,
+                deleted ? TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_BYTES) : LogSettings.UNLIMITED,
+                deleted ? TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_MS) : LogSettings.UNLIMITED,
                 compaction);
     }
 
     private static CompactionSettings compaction(TopicImage topic) {
         return new CompactionSettings(
-                TopicConfigs.isCompacted(topic),
-                Double.parseDouble(TopicConfigs.value(topic, TopicConfigs.MIN_CLEANABLE_DIRTY_RATIO)),
-                TopicConfigs.number(topic, TopicConfigs.MIN_COMPACTION_LAG_MS),
-                TopicConfigs.number(topic, TopicConfigs.MAX_COMPACTION_LAG_MS),
-                TopicConfigs.number(topic, TopicConfigs.DELETE_RETENTION_MS));
+                TopicConfigCatalog.isCompacted(topic),
+                Double.parseDouble(TopicConfigCatalog.value(topic, TopicConfigCatalog.MIN_CLEANABLE_DIRTY_RATIO)),
+                TopicConfigCatalog.number(topic, TopicConfigCatalog.MIN_COMPACTION_LAG_MS),
+                TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_COMPACTION_LAG_MS),
+                TopicConfigCatalog.number(topic, TopicConfigCatalog.DELETE_RETENTION_MS));
     }
 
     private static ReplicaSettings replica(TopicImage topic, int nodeId) {
         return new ReplicaSettings(
                 nodeId,
                 topic.durability(),
-                TopicConfigs.value(topic, TopicConfigs.MESSAGE_TIMESTAMP_TYPE).equals("LogAppendTime"),
+                TopicConfigCatalog.value(topic, TopicConfigCatalog.MESSAGE_TIMESTAMP_TYPE)
+                        .equals("LogAppendTime"),
                 new TimestampBounds(
-                        TopicConfigs.number(topic, TopicConfigs.MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
-                        TopicConfigs.number(topic, TopicConfigs.MESSAGE_TIMESTAMP_AFTER_MAX_MS)),
-                (int) TopicConfigs.number(topic, TopicConfigs.MAX_MESSAGE_BYTES),
+                        TopicConfigCatalog.number(topic, TopicConfigCatalog.MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
+                        TopicConfigCatalog.number(topic, TopicConfigCatalog.MESSAGE_TIMESTAMP_AFTER_MAX_MS)),
+                (int) TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES),
                 ReplicaSettings.DEFAULT_STAGED_BYTES_MAX);
     }
 }

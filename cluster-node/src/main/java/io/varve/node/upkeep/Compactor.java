@@ -7,8 +7,8 @@ import io.varve.node.partition.PartitionTable;
 import io.varve.storage.CompactionPass;
 import io.varve.storage.CompactionReport;
 import io.varve.storage.CompactionRequest;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,7 +66,7 @@ public final class Compactor {
                     Throwable
                             e) { // an Error, too: a codec that cannot be loaded would end the compaction of every topic
                 String name = hosted.partition().name();
-                if (e instanceof StorageException storage
+                if (e instanceof LogException storage
                         && (storage.kind() == Kind.OUT_OF_RANGE || storage.kind() == Kind.CLOSED)) {
                     LOG.info("partition {}: compaction begins again later: {}", name, e.getMessage());
                 } else {
@@ -90,12 +90,12 @@ public final class Compactor {
                             .formatted(
                                     partitions.size(),
                                     partitions.get(0),
-                                    first instanceof StorageException ? first.getMessage() : first.toString()),
+                                    first instanceof LogException ? first.getMessage() : first.toString()),
                     first);
         }
     }
 
-    private void compact(HostedPartition hosted) throws StorageException, InterruptedException {
+    private void compact(HostedPartition hosted) throws LogException, InterruptedException {
         CompactionRequest request =
                 new CompactionRequest(clock.millis(), hosted.partition().highWatermark(), config.keyMapBytes());
         Optional<CompactionPass> due = hosted.log().compaction(request);

@@ -4,7 +4,7 @@ package io.varve.node.upkeep;
 import io.varve.broker.data.AppendGate;
 import io.varve.node.config.DiskConfig;
 import io.varve.node.health.NodeHealth;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -139,7 +139,7 @@ public final class DiskWatch implements AppendGate {
     }
 
     /** A write or a flush failed: only a new start finds out what the disk holds (P36). */
-    public synchronized void failed(StorageException cause) {
+    public synchronized void failed(LogException cause) {
         String message = "%s failed and is not used any more: %s".formatted(subject, cause.getMessage());
         now = new Look(State.OFFLINE, now.freeBytes, message);
         health.clear(COMPONENT);

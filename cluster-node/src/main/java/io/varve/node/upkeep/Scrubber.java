@@ -4,11 +4,11 @@ package io.varve.node.upkeep;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.node.config.ScrubConfig;
 import io.varve.storage.DataDirectory;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.PartitionLog.Scrubbed;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -57,7 +57,7 @@ public final class Scrubber {
     }
 
     /** Does a little; returns how long to pause then. A log that fails is left for the next pass. */
-    Duration step() throws StorageException {
+    Duration step() throws LogException {
         boolean done = false;
         try {
             long nanos = underWay ? next() : begin();
@@ -70,7 +70,7 @@ public final class Scrubber {
         }
     }
 
-    private long begin() throws StorageException {
+    private long begin() throws LogException {
         underWay = true;
         passBegan = System.nanoTime();
         bytesBefore = bytes.sum();
@@ -81,7 +81,7 @@ public final class Scrubber {
         return 0;
     }
 
-    private long next() throws StorageException {
+    private long next() throws LogException {
         LogId id = left.peek();
         if (id == null) {
             return end();
@@ -100,7 +100,7 @@ public final class Scrubber {
                 skip();
             }
             return done.bytes() * NANOS_PER_SECOND / config.bytesPerSecond();
-        } catch (StorageException e) {
+        } catch (LogException e) {
             if (e.kind() == Kind.DAMAGED) {
                 damaged.increment();
                 LOG.error("scrubbing: {}", e.getMessage());

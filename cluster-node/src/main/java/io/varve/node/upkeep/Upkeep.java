@@ -8,7 +8,7 @@ import io.varve.node.partition.HostedPartition;
 import io.varve.node.partition.PartitionTable;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.Durability;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,11 +46,11 @@ public final class Upkeep {
     }
 
     /** Measures free space now. */
-    public void checkDisk() throws StorageException {
+    public void checkDisk() throws LogException {
         disk.update(directory.freeBytes());
     }
 
-    private void maintain() throws StorageException {
+    private void maintain() throws LogException {
         long nowMillis = clock.read();
         for (HostedPartition hosted : partitions.all()) {
             var unused = hosted.partition().maintain(nowMillis).whenComplete((start, failure) -> {
@@ -81,7 +81,7 @@ public final class Upkeep {
         }
     }
 
-    private void deleteStrays() throws StorageException {
+    private void deleteStrays() throws LogException {
         int deleted = directory.deleteStrays(STRAY_AGE);
         if (deleted > 0) {
             LOG.info("deleted {} logs that were set aside a day ago", deleted);

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
 import io.varve.proto.v1.AppendRequest;
@@ -230,7 +230,7 @@ class LiveConfigsTest {
                         .getTopics(0);
                 assertThat(configs.getConfigsList())
                         .extracting(ConfigValue::getName)
-                        .containsExactlyElementsOf(TopicConfigs.all().keySet());
+                        .containsExactlyElementsOf(TopicConfigCatalog.all().keySet());
                 assertThat(configs.getConfigsList())
                         .filteredOn(c -> c.getSource() == ConfigSource.CONFIG_SOURCE_TOPIC)
                         .extracting(c -> c.getName() + "=" + c.getValue() + " " + c.getUnit())
@@ -295,7 +295,7 @@ class LiveConfigsTest {
     void shouldExplainEveryConfigOfTopicsAndEverySettingOfNodes() {
         var keys = NODES.get(0).configs().listConfigKeys(ListConfigKeysRequest.getDefaultInstance());
         assertThat(keys.getTopicKeysList())
-                .hasSameSizeAs(TopicConfigs.accepted().keySet())
+                .hasSameSizeAs(TopicConfigCatalog.accepted().keySet())
                 .allSatisfy(key -> {
                     assertThat(key.getMeaning()).endsWith(".");
                     assertThat(key.getAllowed()).isNotEmpty();

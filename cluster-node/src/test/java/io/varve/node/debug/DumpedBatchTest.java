@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
+import io.varve.storage.LogException;
 import io.varve.storage.SegmentDump;
-import io.varve.storage.StorageException;
 import io.varve.storage.file.RealFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -24,7 +24,7 @@ class DumpedBatchTest {
     private Path directory = Path.of("");
 
     @Test
-    void shouldShowTheHeaderOfASoundBatch() throws IOException, StorageException {
+    void shouldShowTheHeaderOfASoundBatch() throws IOException, LogException {
         DumpedBatch batch = dump(batch()).get(0);
 
         assertThat(batch.damaged()).isFalse();
@@ -37,7 +37,7 @@ class DumpedBatchTest {
     }
 
     @Test
-    void shouldSayWhatIsWrongWithADamagedBatch() throws IOException, StorageException {
+    void shouldSayWhatIsWrongWithADamagedBatch() throws IOException, LogException {
         byte[] bytes = batch();
         bytes[bytes.length - 1] ^= 1;
 
@@ -49,7 +49,7 @@ class DumpedBatchTest {
     }
 
     @Test
-    void shouldTakeZerosForTheEnd() throws IOException, StorageException {
+    void shouldTakeZerosForTheEnd() throws IOException, LogException {
         byte[] bytes = batch();
 
         List<DumpedBatch> all = dump(Arrays.copyOf(bytes, bytes.length + 4_096));
@@ -59,7 +59,7 @@ class DumpedBatchTest {
     }
 
     @Test
-    void shouldShowOnlyThePlaceOfATornBatch() throws IOException, StorageException {
+    void shouldShowOnlyThePlaceOfATornBatch() throws IOException, LogException {
         byte[] bytes = batch();
 
         DumpedBatch torn = dump(Arrays.copyOf(bytes, bytes.length - 1)).get(0);
@@ -68,7 +68,7 @@ class DumpedBatchTest {
         assertThat(torn.fields()).containsOnlyKeys("position", "sizeBytes", "status");
     }
 
-    private List<DumpedBatch> dump(byte[] content) throws IOException, StorageException {
+    private List<DumpedBatch> dump(byte[] content) throws IOException, LogException {
         List<DumpedBatch> all = new ArrayList<>();
         Path file = Files.write(directory.resolve("0.log"), content);
         SegmentDump.read(new RealFiles(), file, batch -> all.add(DumpedBatch.of(batch)));

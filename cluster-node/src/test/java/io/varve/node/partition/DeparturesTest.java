@@ -4,8 +4,8 @@ package io.varve.node.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.image.ReplicaId;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -47,7 +47,7 @@ class DeparturesTest {
         boolean[] full = {true};
         departures.begin(REPLICA, "t-3", CompletableFuture.completedFuture(null), () -> {
             if (full[0]) {
-                throw new StorageException(Kind.DISK_FULL, "no room for a word");
+                throw new LogException(Kind.DISK_FULL, "no room for a word");
             }
             done.add("deleted");
         });
@@ -66,7 +66,7 @@ class DeparturesTest {
     void shouldNotTryAgainWhatTheDiskRefusesForGood() {
         departures.begin(REPLICA, "t-3", CompletableFuture.completedFuture(null), () -> {
             done.add("tried");
-            throw new StorageException(Kind.IO, "broken");
+            throw new LogException(Kind.IO, "broken");
         });
         drain();
         departures.look();

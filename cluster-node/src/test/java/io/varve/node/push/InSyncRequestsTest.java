@@ -19,9 +19,9 @@ import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.DirectorySettings;
 import io.varve.storage.Durability;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
-import io.varve.storage.StorageException;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -55,7 +55,7 @@ class InSyncRequestsTest {
         return answers.get(answers.size() - 1);
     });
 
-    InSyncRequestsTest() throws StorageException {
+    InSyncRequestsTest() throws LogException {
         SimFs files = new SimFs(1);
         Path data = Path.of("/data");
         DataDirectory.format(files, data, new DirectoryIdentity(new UUID(1, 1), 1, new UUID(2, 2), 1));
@@ -157,7 +157,7 @@ class InSyncRequestsTest {
                         .toList());
     }
 
-    private void propose(int number, int partitionEpoch, long brokerEpoch) throws StorageException {
+    private void propose(int number, int partitionEpoch, long brokerEpoch) throws LogException {
         LogId id = new LogId(TOPIC, number);
         if (!partitions.containsKey(number)) {
             var runtime = new PartitionRuntime(

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.node.config.DiskConfig;
 import io.varve.node.health.NodeHealth;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -84,7 +84,7 @@ class DiskWatchTest {
 
     @Test
     void shouldStayOfflineOnceAWriteFailedHoweverMuchIsFree() {
-        disk.failed(new StorageException(StorageException.Kind.IO, "log a-0: write at 5 failed: Input/output error"));
+        disk.failed(new LogException(LogException.Kind.IO, "log a-0: write at 5 failed: Input/output error"));
         disk.update(5000);
 
         assertThat(disk.now().state()).isEqualTo(DiskWatch.State.OFFLINE);

@@ -43,7 +43,7 @@ public class AppendBenchmark {
     public static class OneLog {
         private Workplace place;
         private PartitionLog log;
-        private Appender appender;
+        private BenchmarkWriter appender;
 
         @Setup
         public void open() throws IOException {
@@ -51,7 +51,7 @@ public class AppendBenchmark {
             LogSettings settings =
                     LogSettings.DEFAULT.withDurability(Durability.WRITTEN).withSegmentSizeBytes(SEGMENT_BYTES);
             log = place.data().create(new LogId(new UUID(1, 1), 0), settings);
-            appender = new Appender(log, BATCH_BYTES, 64);
+            appender = new BenchmarkWriter(log, BATCH_BYTES, 64);
         }
 
         @TearDown

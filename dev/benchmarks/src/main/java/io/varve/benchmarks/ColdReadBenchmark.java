@@ -58,7 +58,7 @@ public class ColdReadBenchmark {
             LogSettings settings =
                     LogSettings.DEFAULT.withDurability(Durability.WRITTEN).withSegmentSizeBytes(256 << 20);
             log = place.data().create(id, settings);
-            Appender appender = new Appender(log, BATCH_BYTES, 64);
+            BenchmarkWriter appender = new BenchmarkWriter(log, BATCH_BYTES, 64);
             for (int i = 0; i < BATCHES; i++) {
                 appender.append();
             }

@@ -4,11 +4,11 @@ package io.varve.benchmarks;
 import io.netty.buffer.ByteBuf;
 import io.varve.storage.Chunk;
 import io.varve.storage.JournalSettings;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogListener;
 import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
 import java.lang.management.ManagementFactory;
 import java.util.Arrays;
 import java.util.UUID;
@@ -76,7 +76,7 @@ public final class FlushAtScale {
         }
 
         @Override
-        public void onFailure(StorageException cause, long writtenEndOffset, long flushedEndOffset) {
+        public void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {
             throw new IllegalStateException(cause);
         }
     }

@@ -54,12 +54,12 @@ public class FlushBenchmark {
     /** One log for each thread. */
     @State(Scope.Thread)
     public static class OwnLog {
-        private Appender appender;
+        private BenchmarkWriter appender;
 
         @Setup
         public void open(Directory directory) throws IOException {
             LogId id = new LogId(new UUID(1, 1), directory.number.getAndIncrement());
-            appender = new Appender(directory.place.data().create(id, LogSettings.DEFAULT), BATCH_BYTES, 1);
+            appender = new BenchmarkWriter(directory.place.data().create(id, LogSettings.DEFAULT), BATCH_BYTES, 1);
         }
     }
 

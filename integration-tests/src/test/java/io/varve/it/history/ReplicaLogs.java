@@ -2,8 +2,8 @@
 package io.varve.it.history;
 
 import io.varve.it.history.Finding.Kind;
+import io.varve.storage.LogException;
 import io.varve.storage.SegmentDump;
-import io.varve.storage.StorageException;
 import io.varve.storage.file.RealFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -106,7 +106,7 @@ public final class ReplicaLogs {
                                 batch.baseOffset(), batch.lastOffset() + 1, batch.header(), batch.problem()));
                     }
                 });
-            } catch (StorageException e) {
+            } catch (LogException e) {
                 throw new IOException(segment + ": " + e.getMessage(), e);
             }
         }

@@ -10,7 +10,7 @@ import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicsImage;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -76,7 +76,8 @@ final class BalancedRecovery {
         return !p.hasLeader()
                 && p.isr().isEmpty()
                 && p.elr().isEmpty()
-                && TopicConfigs.BALANCED.equals(TopicConfigs.value(topic, TopicConfigs.UNCLEAN_RECOVERY));
+                && TopicConfigCatalog.BALANCED.equals(
+                        TopicConfigCatalog.value(topic, TopicConfigCatalog.UNCLEAN_RECOVERY));
     }
 
     private void scan(MetadataImage image) {

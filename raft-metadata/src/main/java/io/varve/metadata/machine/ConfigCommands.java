@@ -10,7 +10,7 @@ import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.KafkaConfigs;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +64,7 @@ final class ConfigCommands {
         if (problems.isEmpty()) {
             KafkaConfigs.flushProblem(configs, topic.durability()).ifPresent(problems::add);
         }
-        if (problem(level, topic, TopicConfigs.MIN_INSYNC_REPLICAS, minInsyncReplicas(configs))
+        if (problem(level, topic, TopicConfigCatalog.MIN_INSYNC_REPLICAS, minInsyncReplicas(configs))
                 .isPresent()) {
             return problems; // it is no number
         }
@@ -78,23 +78,23 @@ final class ConfigCommands {
                         p.minIsr() != minIsr && p.isr().isEmpty() && !p.elr().isEmpty())
                 .findFirst()
                 // P24 clears the elr with any such change, and with it the knowledge that these hold everything.
-                .ifPresent(waiting -> problems.add(TopicConfigs.MIN_INSYNC_REPLICAS
+                .ifPresent(waiting -> problems.add(TopicConfigCatalog.MIN_INSYNC_REPLICAS
                         + " cannot change while partition " + waiting.partition() + " waits for nodes " + waiting.elr()
                         + " to come back"));
         return problems;
     }
 
     static String minAboveReplicas(int minIsr, int replicationFactor) {
-        return TopicConfigs.MIN_INSYNC_REPLICAS + " = " + minIsr + " is above the replication factor, "
+        return TopicConfigCatalog.MIN_INSYNC_REPLICAS + " = " + minIsr + " is above the replication factor, "
                 + replicationFactor;
     }
 
     private static Optional<String> problem(int level, TopicImage topic, String name, Optional<String> value) {
-        var key = TopicConfigs.acceptedAt(level).get(name);
+        var key = TopicConfigCatalog.acceptedAt(level).get(name);
         if (key == null) {
-            return Optional.of(TopicConfigs.unknown(level, name));
+            return Optional.of(TopicConfigCatalog.unknown(level, name));
         }
-        var current = TopicConfigs.value(topic, name);
+        var current = TopicConfigCatalog.value(topic, name);
         if (key.fixedAtCreation() && !value.orElse(key.defaultValue()).equals(current)) {
             return Optional.of(name + " is chosen when a topic is created and stays " + current);
         }
@@ -102,13 +102,13 @@ final class ConfigCommands {
     }
 
     private static Optional<String> minInsyncReplicas(SortedMap<String, String> configs) {
-        return Optional.ofNullable(configs.get(TopicConfigs.MIN_INSYNC_REPLICAS));
+        return Optional.ofNullable(configs.get(TopicConfigCatalog.MIN_INSYNC_REPLICAS));
     }
 
     private static int minIsr(TopicImage topic, SortedMap<String, String> configs) {
         return minInsyncReplicas(configs)
                 .map(Integer::parseInt)
-                .orElseGet(() -> TopicConfigs.defaultMinIsr(topic.replicationFactor()));
+                .orElseGet(() -> TopicConfigCatalog.defaultMinIsr(topic.replicationFactor()));
     }
 
     private static Rejected refused(TopicImage topic, String problem) {

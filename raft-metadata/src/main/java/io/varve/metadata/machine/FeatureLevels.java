@@ -12,7 +12,7 @@ import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Collection;
@@ -65,9 +65,9 @@ public final class FeatureLevels {
                     UPGRADE));
         }
         return configs.entrySet().stream()
-                .filter(config -> TopicConfigs.problem(level, config.getKey(), config.getValue())
+                .filter(config -> TopicConfigCatalog.problem(level, config.getKey(), config.getValue())
                                 .isPresent()
-                        && TopicConfigs.problem(needed, config.getKey(), config.getValue())
+                        && TopicConfigCatalog.problem(needed, config.getKey(), config.getValue())
                                 .isEmpty())
                 .findFirst()
                 .map(config -> MetadataError.of(

@@ -16,7 +16,7 @@ import io.varve.metadata.image.PartitionImage.Leadership;
 import io.varve.metadata.image.PartitionImage.Move;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -151,9 +151,9 @@ final class MoveCommands {
                 return Optional.empty();
             }
         }
-        int minIsr = Optional.ofNullable(topic.configs().get(TopicConfigs.MIN_INSYNC_REPLICAS))
+        int minIsr = Optional.ofNullable(topic.configs().get(TopicConfigCatalog.MIN_INSYNC_REPLICAS))
                 .map(Integer::parseInt)
-                .orElseGet(() -> TopicConfigs.defaultMinIsr(move.to().size()));
+                .orElseGet(() -> TopicConfigCatalog.defaultMinIsr(move.to().size()));
         var next = assignment(draft, p, move.to(), Optional.empty());
         return among(p.isr(), move.to()).size() < Math.min(minIsr, move.to().size())
                 ? Optional.empty()

@@ -14,7 +14,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
 import io.varve.metadata.topic.KafkaConfigs;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicLimits;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.v1.ErrorReason;
@@ -60,7 +60,7 @@ final class TopicCommands {
     }
 
     private static Durability durability(TopicToCreate t) {
-        return Optional.ofNullable(t.configs().get(TopicConfigs.DURABILITY))
+        return Optional.ofNullable(t.configs().get(TopicConfigCatalog.DURABILITY))
                 .flatMap(Durability::ofWord)
                 .orElse(Durability.FLUSHED);
     }
@@ -76,8 +76,8 @@ final class TopicCommands {
     }
 
     private static int minIsr(TopicToCreate t, int replicationFactor) {
-        var set = t.configs().get(TopicConfigs.MIN_INSYNC_REPLICAS);
-        return set == null ? TopicConfigs.defaultMinIsr(replicationFactor) : Integer.parseInt(set);
+        var set = t.configs().get(TopicConfigCatalog.MIN_INSYNC_REPLICAS);
+        return set == null ? TopicConfigCatalog.defaultMinIsr(replicationFactor) : Integer.parseInt(set);
     }
 
     private static Optional<MetadataError> refusal(MetadataImage image, TopicToCreate t, int replicationFactor) {
@@ -132,7 +132,7 @@ final class TopicCommands {
     }
 
     private static Optional<MetadataError> configRefusal(MetadataImage image, TopicToCreate t, int replicationFactor) {
-        List<String> problems = new ArrayList<>(TopicConfigs.problems(image.featureLevel(), t.configs()));
+        List<String> problems = new ArrayList<>(TopicConfigCatalog.problems(image.featureLevel(), t.configs()));
         if (problems.isEmpty()) {
             KafkaConfigs.flushProblem(t.configs(), durability(t)).ifPresent(problems::add);
         }

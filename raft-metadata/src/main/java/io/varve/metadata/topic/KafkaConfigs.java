@@ -2,9 +2,9 @@
 package io.varve.metadata.topic;
 
 import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.topic.ConfigKey.OneOf;
-import io.varve.metadata.topic.ConfigKey.ReplicaList;
-import io.varve.metadata.topic.ConfigKey.WholeNumber;
+import io.varve.metadata.topic.TopicConfigKey.OneOf;
+import io.varve.metadata.topic.TopicConfigKey.ReplicaList;
+import io.varve.metadata.topic.TopicConfigKey.WholeNumber;
 import io.varve.storage.Durability;
 import java.util.Collections;
 import java.util.List;
@@ -25,12 +25,12 @@ public final class KafkaConfigs {
     private static final String FIXED_LEVEL = "the leader recompresses at the codec's default level";
     private static final String NO_TIERS = "there is no tiered storage";
     private static final String OWN_THROTTLE = "reassignments are throttled by varve reassign apply --throttle";
-    private static final SortedMap<String, ConfigKey> KEYS = keys();
+    private static final SortedMap<String, TopicConfigKey> KEYS = keys();
 
     private KafkaConfigs() {}
 
-    private static SortedMap<String, ConfigKey> keys() {
-        var keys = new TreeMap<String, ConfigKey>();
+    private static SortedMap<String, TopicConfigKey> keys() {
+        var keys = new TreeMap<String, TopicConfigKey>();
         Stream.of(
                         flush(FLUSH_MESSAGES, 1, "records"),
                         flush(FLUSH_MS, 0, "milliseconds"),
@@ -64,28 +64,29 @@ public final class KafkaConfigs {
         return Collections.unmodifiableSortedMap(keys);
     }
 
-    private static ConfigKey flush(String name, long min, String unit) {
+    private static TopicConfigKey flush(String name, long min, String unit) {
         String meaning =
                 "The most " + unit + " between two flushes to disk. It requires durability=flushed, which flushes"
                         + " every batch before it is acknowledged.";
-        return new ConfigKey(name, new WholeNumber(min, Long.MAX_VALUE), Long.toString(Long.MAX_VALUE), false, meaning);
+        return new TopicConfigKey(
+                name, new WholeNumber(min, Long.MAX_VALUE), Long.toString(Long.MAX_VALUE), false, meaning);
     }
 
-    private static ConfigKey number(String name, long min, long max, long defaultValue, String why) {
+    private static TopicConfigKey number(String name, long min, long max, long defaultValue, String why) {
         return unused(name, new WholeNumber(min, max), Long.toString(defaultValue), why);
     }
 
-    private static ConfigKey flag(String name, boolean defaultValue, String why) {
+    private static TopicConfigKey flag(String name, boolean defaultValue, String why) {
         return unused(name, new OneOf(List.of("false", "true")), Boolean.toString(defaultValue), why);
     }
 
-    private static ConfigKey unused(String name, ConfigKey.Kind kind, String defaultValue, String why) {
-        return new ConfigKey(
+    private static TopicConfigKey unused(String name, TopicConfigKey.Kind kind, String defaultValue, String why) {
+        return new TopicConfigKey(
                 name, kind, defaultValue, false, "Stored for Kafka's programs. It has no effect: " + why + ".");
     }
 
     /** By name. */
-    public static SortedMap<String, ConfigKey> all() {
+    public static SortedMap<String, TopicConfigKey> all() {
         return KEYS;
     }
 

@@ -7,8 +7,8 @@ import io.varve.metadata.command.CommandBody.AlterConfigs;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.ConfigKey;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.metadata.topic.TopicConfigKey;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -40,7 +40,9 @@ class KafkaConfigsTest {
         Map<String, String> configs = Map.of(name, value);
         assertThat(world.create("a", 1, 1, configs).error()).isEmpty();
         assertThat(topic().configs()).isEqualTo(configs);
-        assertThat(TopicConfigs.of(topic())).extracting(ConfigKey::name).contains(name);
+        assertThat(TopicConfigCatalog.of(topic()))
+                .extracting(TopicConfigKey::name)
+                .contains(name);
         assertThat(FeatureLevels.refusal(world.image(), "a", configs)).isEmpty();
 
         assertThat(before.create("a", 1, 1, configs).error()).isPresent();
@@ -106,8 +108,8 @@ class KafkaConfigsTest {
     void shouldNeitherDeleteNorCompactWithAnEmptyCleanupPolicy() {
         world.create("a", 1, 1, Map.of());
         assertThat(alter("cleanup.policy", "")).isEmpty();
-        assertThat(TopicConfigs.isDeleted(topic())).isFalse();
-        assertThat(TopicConfigs.isCompacted(topic())).isFalse();
+        assertThat(TopicConfigCatalog.isDeleted(topic())).isFalse();
+        assertThat(TopicConfigCatalog.isCompacted(topic())).isFalse();
     }
 
     private TopicImage topic() {

@@ -16,7 +16,7 @@ import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.RequestId;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.storage.Durability;
 import java.util.List;
@@ -52,9 +52,9 @@ class TopicCommandsTest {
             assertThat(p.effectiveMinIsr()).isEqualTo(1);
             assertThat(p.assignment().directories()).containsExactly(uuid("dir1"));
         });
-        assertThat(TopicConfigs.value(topic, "retention.ms")).isEqualTo("1000");
-        assertThat(TopicConfigs.number(topic, "segment.bytes")).isEqualTo(1 << 30);
-        assertThat(TopicConfigs.value(topic, "min.insync.replicas")).isEqualTo("1");
+        assertThat(TopicConfigCatalog.value(topic, "retention.ms")).isEqualTo("1000");
+        assertThat(TopicConfigCatalog.number(topic, "segment.bytes")).isEqualTo(1 << 30);
+        assertThat(TopicConfigCatalog.value(topic, "min.insync.replicas")).isEqualTo("1");
     }
 
     @Test
@@ -243,7 +243,7 @@ class TopicCommandsTest {
         assertThat(world.apply(unset)).isInstanceOf(CommandResult.Topics.class);
         var topic = world.image().topic("orders").orElseThrow();
         assertThat(topic.configs()).isEmpty();
-        assertThat(TopicConfigs.value(topic, "retention.ms")).isEqualTo("604800000");
+        assertThat(TopicConfigCatalog.value(topic, "retention.ms")).isEqualTo("604800000");
         assertThat(world.apply(unset)).as("once more").isInstanceOf(CommandResult.Topics.class);
     }
 

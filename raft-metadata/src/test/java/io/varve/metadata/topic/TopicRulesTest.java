@@ -50,62 +50,66 @@ class TopicRulesTest {
 
     @Test
     void shouldNameNearestConfigAndRange() {
-        assertThat(TopicConfigs.problem("retention.mss", "1"))
+        assertThat(TopicConfigCatalog.problem("retention.mss", "1"))
                 .contains("unknown topic config \"retention.mss\", the nearest is \"retention.ms\"");
-        assertThat(TopicConfigs.problem("segment.bytes", "5"))
+        assertThat(TopicConfigCatalog.problem("segment.bytes", "5"))
                 .contains("segment.bytes = 5 is out of range: 1024 to 2147483647");
-        assertThat(TopicConfigs.problem("segment.bytes", "big"))
+        assertThat(TopicConfigCatalog.problem("segment.bytes", "big"))
                 .hasValueSatisfying(told -> assertThat(told).startsWith("segment.bytes = 'big' is not a size: write "));
-        assertThat(TopicConfigs.problem("durability", "yes"))
+        assertThat(TopicConfigCatalog.problem("durability", "yes"))
                 .contains("durability = \"yes\" is not one of: flushed, written");
-        assertThat(TopicConfigs.problems(1, Map.of("a", "1", "retention.ms", "-2")))
+        assertThat(TopicConfigCatalog.problems(1, Map.of("a", "1", "retention.ms", "-2")))
                 .hasSize(2);
-        assertThat(TopicConfigs.problem("retention.ms", "-1")).isEmpty();
+        assertThat(TopicConfigCatalog.problem("retention.ms", "-1")).isEmpty();
     }
 
     @Test
     void shouldTakeSizesAndTimesWithTheirUnitsAtTheDoorOnly() {
-        assertThat(TopicConfigs.plain("retention.ms", "7d")).isEqualTo("604800000");
-        assertThat(TopicConfigs.plain("retention.ms", " 10 ")).isEqualTo("10");
-        assertThat(TopicConfigs.plain("retention.ms", "-1")).isEqualTo("-1");
-        assertThat(TopicConfigs.plain("retention.bytes", "4 gib")).isEqualTo("4294967296");
-        assertThat(TopicConfigs.plain("min.insync.replicas", "2k")).isEqualTo("2k");
-        assertThat(TopicConfigs.plain("cleanup.policy", "compact")).isEqualTo("compact");
+        assertThat(TopicConfigCatalog.plain("retention.ms", "7d")).isEqualTo("604800000");
+        assertThat(TopicConfigCatalog.plain("retention.ms", " 10 ")).isEqualTo("10");
+        assertThat(TopicConfigCatalog.plain("retention.ms", "-1")).isEqualTo("-1");
+        assertThat(TopicConfigCatalog.plain("retention.bytes", "4 gib")).isEqualTo("4294967296");
+        assertThat(TopicConfigCatalog.plain("min.insync.replicas", "2k")).isEqualTo("2k");
+        assertThat(TopicConfigCatalog.plain("cleanup.policy", "compact")).isEqualTo("compact");
         // What reaches the metadata log is decided upon by nodes that know no units, too.
-        assertThat(TopicConfigs.problem("retention.ms", "7d")).contains("retention.ms = \"7d\" is not a whole number");
-        assertThat(TopicConfigs.problem("retention.ms", TopicConfigs.plain("retention.ms", "7 years")))
+        assertThat(TopicConfigCatalog.problem("retention.ms", "7d"))
+                .contains("retention.ms = \"7d\" is not a whole number");
+        assertThat(TopicConfigCatalog.problem("retention.ms", TopicConfigCatalog.plain("retention.ms", "7 years")))
                 .contains("retention.ms = '7 years' is not a time: write 500ms, 30s, 5m, 1h30m, 7d or 2w");
     }
 
     @Test
     void shouldStoreListsWithoutSpacesAndWordsInTheirOwnCase() {
-        assertThat(TopicConfigs.plain("cleanup.policy", " compact, delete ")).isEqualTo("compact,delete");
-        assertThat(TopicConfigs.plain("cleanup.policy", "Delete,delete")).isEqualTo("delete");
-        assertThat(TopicConfigs.plain("message.timestamp.type", "logappendtime"))
+        assertThat(TopicConfigCatalog.plain("cleanup.policy", " compact, delete "))
+                .isEqualTo("compact,delete");
+        assertThat(TopicConfigCatalog.plain("cleanup.policy", "Delete,delete")).isEqualTo("delete");
+        assertThat(TopicConfigCatalog.plain("message.timestamp.type", "logappendtime"))
                 .isEqualTo("LogAppendTime");
-        assertThat(TopicConfigs.plain("min.insync.replicas", " 2")).isEqualTo("2");
-        assertThat(TopicConfigs.plain("retention.bytes", "-2")).isEqualTo("-1");
-        assertThat(TopicConfigs.plain("local.retention.ms", "-2")).isEqualTo("-2");
-        assertThat(TopicConfigs.plain("flush.ms", "9223372036854775807")).isEqualTo("9223372036854775807");
+        assertThat(TopicConfigCatalog.plain("min.insync.replicas", " 2")).isEqualTo("2");
+        assertThat(TopicConfigCatalog.plain("retention.bytes", "-2")).isEqualTo("-1");
+        assertThat(TopicConfigCatalog.plain("local.retention.ms", "-2")).isEqualTo("-2");
+        assertThat(TopicConfigCatalog.plain("flush.ms", "9223372036854775807")).isEqualTo("9223372036854775807");
     }
 
     @Test
     void shouldKnowTheWaysToCleanUp() {
         for (var policy : List.of("delete", "compact", "compact,delete", "delete,compact")) {
-            assertThat(TopicConfigs.problem("cleanup.policy", policy)).isEmpty();
+            assertThat(TopicConfigCatalog.problem("cleanup.policy", policy)).isEmpty();
         }
-        assertThat(TopicConfigs.problem("cleanup.policy", "compress")).isPresent();
-        assertThat(TopicConfigs.problem("min.cleanable.dirty.ratio", "0.25")).isEmpty();
-        assertThat(TopicConfigs.problem("min.cleanable.dirty.ratio", "1.5"))
+        assertThat(TopicConfigCatalog.problem("cleanup.policy", "compress")).isPresent();
+        assertThat(TopicConfigCatalog.problem("min.cleanable.dirty.ratio", "0.25"))
+                .isEmpty();
+        assertThat(TopicConfigCatalog.problem("min.cleanable.dirty.ratio", "1.5"))
                 .contains("min.cleanable.dirty.ratio = 1.5 is out of range: 0 to 1");
-        assertThat(TopicConfigs.problem("min.cleanable.dirty.ratio", "NaN")).isPresent();
-        assertThat(TopicConfigs.problem("min.cleanable.dirty.ratio", "half"))
+        assertThat(TopicConfigCatalog.problem("min.cleanable.dirty.ratio", "NaN"))
+                .isPresent();
+        assertThat(TopicConfigCatalog.problem("min.cleanable.dirty.ratio", "half"))
                 .contains("min.cleanable.dirty.ratio = \"half\" is not a number");
     }
 
     @Test
     void shouldHaveDefaultsThatAreValid() {
-        for (var key : TopicConfigs.accepted().values()) {
+        for (var key : TopicConfigCatalog.accepted().values()) {
             assertThat(key.defaultValue().isEmpty() ? java.util.Optional.empty() : key.problem(key.defaultValue()))
                     .as(key.name())
                     .isEmpty();

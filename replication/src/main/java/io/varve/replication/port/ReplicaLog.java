@@ -4,7 +4,7 @@ package io.varve.replication.port;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -115,7 +115,7 @@ public interface ReplicaLog {
         /** @param offset the log's end, from which staging goes on; or its start, if that was to move */
         void done(long offset);
 
-        void failed(StorageException.Kind kind, String detail);
+        void failed(LogException.Kind kind, String detail);
     }
 
     /** Hears the end of a replay. One of both is called, once. */
@@ -123,6 +123,6 @@ public interface ReplicaLog {
         /** @param states handed over */
         void replayed(ProducerStates states);
 
-        void failed(StorageException.Kind kind, String detail);
+        void failed(LogException.Kind kind, String detail);
     }
 }

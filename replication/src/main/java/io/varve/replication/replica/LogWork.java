@@ -3,7 +3,7 @@ package io.varve.replication.replica;
 
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.ProducerStates;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -15,7 +15,7 @@ import java.util.function.LongConsumer;
 final class LogWork {
     /** Hears why a change failed. */
     interface Failure {
-        void failed(String doing, StorageException.Kind kind, String detail);
+        void failed(String doing, LogException.Kind kind, String detail);
     }
 
     private final ReplicaLog log;
@@ -63,7 +63,7 @@ final class LogWork {
             }
 
             @Override
-            public void failed(StorageException.Kind kind, String detail) {
+            public void failed(LogException.Kind kind, String detail) {
                 finish(mine, () -> failure.failed("replaying the producers", kind, detail));
             }
         });
@@ -78,7 +78,7 @@ final class LogWork {
             }
 
             @Override
-            public void failed(StorageException.Kind kind, String detail) {
+            public void failed(LogException.Kind kind, String detail) {
                 finish(mine, () -> failure.failed(doing, kind, detail));
             }
         };

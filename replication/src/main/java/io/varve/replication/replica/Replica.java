@@ -23,8 +23,8 @@ import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.PeerReplies;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.storage.Durability;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
-import io.varve.storage.StorageException;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -240,7 +240,7 @@ public final class Replica {
 
     /** A write or flush failed; both ends are certain. */
     public void logFailed(
-            StorageException.Kind kind, String detail, long writtenEndOffset, long flushedEndOffset, long nowNanos) {
+            LogException.Kind kind, String detail, long writtenEndOffset, long flushedEndOffset, long nowNanos) {
         roles.timeIs(nowNanos);
         event(() -> roles.onLogFailed(kind, detail, writtenEndOffset, flushedEndOffset));
     }

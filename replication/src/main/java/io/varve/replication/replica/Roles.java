@@ -20,8 +20,8 @@ import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.storage.Durability;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
-import io.varve.storage.StorageException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -246,12 +246,12 @@ final class Roles {
     }
 
     /** What may pass, and a log that has failed meanwhile, is waited for; damage no replica survives. */
-    private void unreadable(String doing, StorageException.Kind kind, String detail) {
-        if (log.failed() || kind == StorageException.Kind.DISK_FULL || kind == StorageException.Kind.IO) {
+    private void unreadable(String doing, LogException.Kind kind, String detail) {
+        if (log.failed() || kind == LogException.Kind.DISK_FULL || kind == LogException.Kind.IO) {
             onLogFailed(kind, detail);
         } else {
             String why = "partition " + name + ": " + doing + " failed: " + detail;
-            throw kind == StorageException.Kind.DAMAGED ? new DamageException(why) : new InvariantException(why);
+            throw kind == LogException.Kind.DAMAGED ? new DamageException(why) : new InvariantException(why);
         }
     }
 
@@ -278,7 +278,7 @@ final class Roles {
 
     // ---- failures of the log (P36)
 
-    void onLogFailed(StorageException.Kind kind, String detail, long writtenEndOffset, long flushedEndOffset) {
+    void onLogFailed(LogException.Kind kind, String detail, long writtenEndOffset, long flushedEndOffset) {
         logFailed = true; // before the controller is told of the resignation
         if (leader != null || role == Role.DEPOSED) {
             reopenAtNanos = nowNanos;
@@ -291,7 +291,7 @@ final class Roles {
         onLogFailed(kind, detail);
     }
 
-    private void onLogFailed(StorageException.Kind kind, String detail) {
+    private void onLogFailed(LogException.Kind kind, String detail) {
         logFailed = true;
         producers.lost();
         follower.logFailed(detail);
@@ -340,8 +340,8 @@ final class Roles {
         }
     }
 
-    private void notReopened(String doing, StorageException.Kind kind, String detail) {
-        if (kind == StorageException.Kind.DAMAGED) {
+    private void notReopened(String doing, LogException.Kind kind, String detail) {
+        if (kind == LogException.Kind.DAMAGED) {
             throw new DamageException("partition " + name + ": its log cannot be opened again: " + detail);
         }
         PartitionState now = state;
@@ -351,7 +351,7 @@ final class Roles {
         if (now != null && role == Role.RESIGNED) {
             resignation.tell(now.leaderEpoch(), false, nowNanos);
         }
-        if (kind == StorageException.Kind.DISK_FULL) {
+        if (kind == LogException.Kind.DISK_FULL) {
             reopenAtNanos = nowNanos + REOPEN_AGAIN_NANOS;
         } else if (role == Role.FOLLOWING) {
             throw new InvariantException("partition " + name + ": its log is offline: " + detail);
@@ -360,8 +360,8 @@ final class Roles {
         }
     }
 
-    private static RejectReason reason(StorageException.Kind kind) {
-        return kind == StorageException.Kind.DISK_FULL ? RejectReason.DISK_FULL : RejectReason.KAFKA_STORAGE_ERROR;
+    private static RejectReason reason(LogException.Kind kind) {
+        return kind == LogException.Kind.DISK_FULL ? RejectReason.DISK_FULL : RejectReason.KAFKA_STORAGE_ERROR;
     }
 
     // ---- the end

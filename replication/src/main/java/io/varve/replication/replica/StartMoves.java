@@ -4,7 +4,7 @@ package io.varve.replication.replica;
 import io.varve.replication.RejectReason;
 import io.varve.replication.StartMoved;
 import io.varve.replication.port.ReplicaLog;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.util.function.Consumer;
 
 /**
@@ -83,13 +83,13 @@ final class StartMoves {
         }
 
         @Override
-        public void failed(StorageException.Kind kind, String detail) {
+        public void failed(LogException.Kind kind, String detail) {
             moved.refused(
-                    kind == StorageException.Kind.DISK_FULL ? RejectReason.DISK_FULL : RejectReason.KAFKA_STORAGE_ERROR,
+                    kind == LogException.Kind.DISK_FULL ? RejectReason.DISK_FULL : RejectReason.KAFKA_STORAGE_ERROR,
                     "partition " + name + ": its start was not moved: " + detail);
             events.accept(() -> {
                 ended(true);
-                if (kind == StorageException.Kind.DAMAGED) {
+                if (kind == LogException.Kind.DAMAGED) {
                     damaged.accept("moving its start failed: " + detail); // P34: the only copy goes on
                 }
             });

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.replication.Role;
 import io.varve.replication.protocol.NackCode;
 import io.varve.replication.protocol.ReplicaMessage;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import org.junit.jupiter.api.Test;
 
 /** A follower whose disk refuses, and what it says to its leader when it can follow no more. */
@@ -21,7 +21,7 @@ class FollowerTroubleTest {
         try (ReplicaRig rig = followingWithThree()) {
             rig.append(1, 1, 5, 1, 4, batch(6, 1, 2));
             rig.log.fail();
-            rig.replica.logFailed(StorageException.Kind.DISK_FULL, "no space", 6, 6, rig.now);
+            rig.replica.logFailed(LogException.Kind.DISK_FULL, "no space", 6, 6, rig.now);
             assertThat(rig.nack().code()).isEqualTo(NackCode.STORAGE_ERROR);
             rig.open(1, 1, 6);
             assertThat(rig.nack().code()).isEqualTo(NackCode.STORAGE_ERROR);
@@ -71,8 +71,8 @@ class FollowerTroubleTest {
     void shouldFailWhenItsDiskIsOffline() { // P36
         try (ReplicaRig rig = followingWithThree()) {
             rig.log.fail();
-            rig.log.refuseReopen = StorageException.Kind.IO;
-            rig.replica.logFailed(StorageException.Kind.IO, "flush failed", 6, 6, rig.now);
+            rig.log.refuseReopen = LogException.Kind.IO;
+            rig.replica.logFailed(LogException.Kind.IO, "flush failed", 6, 6, rig.now);
             rig.tick(SECOND);
             rig.settle();
             assertThat(rig.replica.status().role()).isEqualTo(Role.FAILED);

@@ -14,7 +14,7 @@ import io.varve.replication.protocol.NackCode;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.storage.Durability;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +30,7 @@ class LeadingTest {
     @Test
     void shouldReopenAndResignWhenItIsTheSoleReplica() { // P36
         try (ReplicaRig rig = leadingAlone()) {
-            fail(rig, StorageException.Kind.DISK_FULL);
+            fail(rig, LogException.Kind.DISK_FULL);
             assertThat(results).singleElement().isInstanceOf(AppendResult.Indeterminate.class);
             assertThat(rig.replica.role()).isEqualTo(Role.RESIGNED);
             assertThat(rig.resignations).isEmpty();
@@ -48,9 +48,9 @@ class LeadingTest {
     @Test
     void shouldSurviveAReadThatFailsOnce() {
         try (ReplicaRig rig = leadingAlone()) {
-            fail(rig, StorageException.Kind.DISK_FULL); // so that the producers are replayed
+            fail(rig, LogException.Kind.DISK_FULL); // so that the producers are replayed
             rig.settle();
-            rig.log.refuseReplay = StorageException.Kind.IO;
+            rig.log.refuseReplay = LogException.Kind.IO;
             rig.metadata(ReplicaRig.state(2, 2, 2, ALONE));
             rig.settle();
             assertThat(rig.replica.role()).isEqualTo(Role.RESIGNED);
@@ -68,8 +68,8 @@ class LeadingTest {
     @Test
     void shouldResignAgainOnceTheDiskHasRoom() {
         try (ReplicaRig rig = leadingAlone()) {
-            rig.log.refuseReopen = StorageException.Kind.DISK_FULL;
-            fail(rig, StorageException.Kind.DISK_FULL);
+            rig.log.refuseReopen = LogException.Kind.DISK_FULL;
+            fail(rig, LogException.Kind.DISK_FULL);
             rig.settle();
             assertThat(rig.resignations)
                     .singleElement()
@@ -89,12 +89,12 @@ class LeadingTest {
         try (ReplicaRig rig = new ReplicaRig(2)) {
             rig.metadata(2, 1);
             rig.produce(TestBatches.of(1), results);
-            fail(rig, StorageException.Kind.DISK_FULL);
+            fail(rig, LogException.Kind.DISK_FULL);
             assertThat(rig.resignations)
                     .hasSize(1)
                     .first()
                     .satisfies(r -> assertThat(r.reopened()).isFalse());
-            rig.log.refuseReopen = StorageException.Kind.DISK_FULL;
+            rig.log.refuseReopen = LogException.Kind.DISK_FULL;
             rig.tick(SECOND);
             rig.settle();
             assertThat(rig.resignations).hasSize(2);
@@ -110,8 +110,8 @@ class LeadingTest {
     @Test
     void shouldNeitherLeadNorFollowFromADiskThatIsOffline() { // P36
         try (ReplicaRig rig = leadingAlone()) {
-            rig.log.refuseReopen = StorageException.Kind.IO;
-            fail(rig, StorageException.Kind.IO);
+            rig.log.refuseReopen = LogException.Kind.IO;
+            fail(rig, LogException.Kind.IO);
             rig.settle();
             assertThat(rig.replica.role()).isEqualTo(Role.RESIGNED);
             rig.metadata(ReplicaRig.state(2, 2, 2, ALONE));
@@ -132,8 +132,8 @@ class LeadingTest {
             rig.append(1, 1, 5, 0, 3, ReplicaRig.batch(0, 1, 4));
             rig.write();
             assertThat(rig.replica.highWatermark()).isEqualTo(3);
-            fail(rig, StorageException.Kind.DISK_FULL);
-            rig.log.refuseReopen = StorageException.Kind.DISK_FULL;
+            fail(rig, LogException.Kind.DISK_FULL);
+            rig.log.refuseReopen = LogException.Kind.DISK_FULL;
             rig.metadata(2, 2);
             assertThat(rig.replica.role()).isEqualTo(Role.STARTING);
             rig.tick(SECOND);
@@ -253,7 +253,7 @@ class LeadingTest {
         return rig;
     }
 
-    private static void fail(ReplicaRig rig, StorageException.Kind kind) {
+    private static void fail(ReplicaRig rig, LogException.Kind kind) {
         rig.log.fail();
         rig.replica.logFailed(kind, "full", rig.log.written, rig.log.flushed, rig.now);
         rig.replica.endOfTurn(rig.now);

@@ -10,7 +10,7 @@ import io.varve.replication.Role;
 import io.varve.replication.TestBatches;
 import io.varve.storage.Chunk;
 import io.varve.storage.Durability;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -134,7 +134,7 @@ class ReplicaRandomTest {
                 heard("disk of " + node.id + " is full");
                 node.log.fail();
                 node.replica.logFailed(
-                        StorageException.Kind.DISK_FULL, "full", node.log.written, node.log.flushed, world.now);
+                        LogException.Kind.DISK_FULL, "full", node.log.written, node.log.flushed, world.now);
                 node.replica.endOfTurn(world.now);
             }
         }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.directory;
 
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.FileStore.Mode;
 import io.varve.storage.file.SmallFile;
@@ -131,7 +131,7 @@ final class Checkpoints {
 
     /** Whether the disk was full and has room again, because the ballast went: then it is worth to try again. */
     synchronized boolean ballastHelps(IOException failure) throws IOException {
-        if (StorageException.of("checkpoint", failure).kind() != Kind.DISK_FULL || !files.exists(ballast)) {
+        if (LogException.of("checkpoint", failure).kind() != Kind.DISK_FULL || !files.exists(ballast)) {
             return false;
         }
         LOG.warn("{}: the disk is full, the ballast goes", path);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.directory;
 
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.StorageCheck;
 import io.varve.storage.StorageCheck.Finding;
 import io.varve.storage.StorageCheck.Severity;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.segment.Checkpoint;
 import io.varve.storage.segment.LogCheck;
@@ -30,10 +30,10 @@ public final class DirectoryCheck {
     }
 
     /** See {@link StorageCheck#of}. */
-    public static void check(FileStore files, Path path, StorageCheck check) throws StorageException {
+    public static void check(FileStore files, Path path, StorageCheck check) throws LogException {
         try {
             if (!files.isDirectory(path)) {
-                throw new StorageException(Kind.NOT_FORMATTED, path + " is no directory");
+                throw new LogException(Kind.NOT_FORMATTED, path + " is no directory");
             }
             boolean whole = files.exists(path.resolve(MetaFile.NAME)) || files.isDirectory(path.resolve("logs"));
             if (whole) {
@@ -42,7 +42,7 @@ public final class DirectoryCheck {
                 new LogCheck(files, path, null, null, check).run();
             }
         } catch (IOException e) {
-            throw StorageException.of(path + ": reading it", e);
+            throw LogException.of(path + ": reading it", e);
         }
     }
 
@@ -50,7 +50,7 @@ public final class DirectoryCheck {
         try {
             MetaFile.read(files, path);
             check.read(0, 0);
-        } catch (StorageException e) {
+        } catch (LogException e) {
             String remedy = "the node does not start; restore the file, or replace the disk as a lost one";
             found(MetaFile.NAME, Severity.DAMAGED, String.valueOf(e.getMessage()), remedy);
         }

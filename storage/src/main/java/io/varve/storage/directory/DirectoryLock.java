@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.directory;
 
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.FileStore;
 import java.io.Closeable;
 import java.io.IOException;
@@ -16,13 +16,13 @@ final class DirectoryLock {
 
     private DirectoryLock() {}
 
-    static Closeable take(FileStore files, Path directory) throws StorageException {
+    static Closeable take(FileStore files, Path directory) throws LogException {
         try {
             return files.lock(directory.resolve(".lock"));
         } catch (FileStore.LockedException e) {
-            throw new StorageException(Kind.LOCKED, String.valueOf(e.getMessage()), e);
+            throw new LogException(Kind.LOCKED, String.valueOf(e.getMessage()), e);
         } catch (IOException e) {
-            throw StorageException.of(directory + ": locking", e);
+            throw LogException.of(directory + ": locking", e);
         }
     }
 

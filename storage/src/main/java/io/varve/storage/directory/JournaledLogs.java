@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.directory;
 
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
-import io.varve.storage.StorageException;
 import io.varve.storage.journal.Journal;
 import io.varve.storage.segment.LogHome;
 import io.varve.storage.segment.SegmentedLog;
@@ -23,7 +23,7 @@ record JournaledLogs(Map<LogId, SegmentedLog> logs, LogHome home) implements Jou
     }
 
     @Override
-    public void goOffline(StorageException cause) {
+    public void goOffline(LogException cause) {
         home.goOffline(cause);
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.directory;
 
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
 import io.varve.storage.file.FileStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ final class LogFolders {
     /** Finishes what a crash interrupted, and returns the logs that the catalogue does not know: it lost them, for a folder comes after its entry. */
     List<LogId> settle(Catalogue catalogue) throws IOException {
         if (!files.isDirectory(logs)) {
-            throw new StorageException(Kind.FOREIGN, logs + " is no directory");
+            throw new LogException(Kind.FOREIGN, logs + " is no directory");
         }
         List<LogId> known = catalogue.ids();
         List<LogId> adopted = new ArrayList<>();
@@ -55,7 +55,7 @@ final class LogFolders {
                 continue;
             }
             if (!files.isDirectory(logs.resolve(name))) {
-                throw new StorageException(Kind.FOREIGN, logs.resolve(name) + " is no directory");
+                throw new LogException(Kind.FOREIGN, logs.resolve(name) + " is no directory");
             }
             if (catalogue.wentBefore(id.get())) {
                 delete(id.get());
@@ -105,16 +105,16 @@ final class LogFolders {
         }
     }
 
-    int deleteStrays(Duration age) throws StorageException {
+    int deleteStrays(Duration age) throws LogException {
         return delete(STRAY, age, Integer.MAX_VALUE);
     }
 
-    int deleteDamaged(Duration age, int most) throws StorageException {
+    int deleteDamaged(Duration age, int most) throws LogException {
         return delete(DAMAGED, age, most);
     }
 
     /** Oldest first. */
-    private int delete(String suffix, Duration age, int most) throws StorageException {
+    private int delete(String suffix, Duration age, int most) throws LogException {
         long limit = clock.millis() - age.toMillis();
         int count = 0;
         try {
@@ -126,7 +126,7 @@ final class LogFolders {
                 }
             }
         } catch (IOException e) {
-            throw StorageException.of(logs + ": deleting what was set aside", e);
+            throw LogException.of(logs + ": deleting what was set aside", e);
         }
         return count;
     }

@@ -2,8 +2,8 @@
 package io.varve.storage.directory;
 
 import io.varve.storage.DirectoryIdentity;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.SmallFile;
 import java.io.IOException;
@@ -31,16 +31,16 @@ final class MetaFile {
         SmallFile.replaceRaw(files, directory.resolve(NAME), StandardCharsets.US_ASCII.encode(whole));
     }
 
-    static DirectoryIdentity read(FileStore files, Path directory) throws StorageException {
+    static DirectoryIdentity read(FileStore files, Path directory) throws LogException {
         Path path = directory.resolve(NAME);
         try {
             if (!files.exists(path)) {
-                throw new StorageException(Kind.NOT_FORMATTED, directory + " is not formatted: it has no " + NAME);
+                throw new LogException(Kind.NOT_FORMATTED, directory + " is not formatted: it has no " + NAME);
             }
             ByteBuffer bytes = SmallFile.readRaw(files, path);
             return parse(path, StandardCharsets.US_ASCII.decode(bytes).toString());
         } catch (IOException e) {
-            throw StorageException.of(path + ": reading it", e);
+            throw LogException.of(path + ": reading it", e);
         }
     }
 
@@ -50,7 +50,7 @@ final class MetaFile {
             if (read(files, directory).equals(identity)) {
                 return true;
             }
-        } catch (StorageException e) {
+        } catch (LogException e) {
             if (e.kind() != Kind.DAMAGED && e.kind() != Kind.NOT_FORMATTED && e.kind() != Kind.FOREIGN) {
                 throw e;
             }
@@ -64,19 +64,19 @@ final class MetaFile {
         try {
             properties.load(new StringReader(whole));
         } catch (IllegalArgumentException e) { // an escape that nobody wrote
-            throw new StorageException(Kind.DAMAGED, path + " is damaged; it says whose directory this is", e);
+            throw new LogException(Kind.DAMAGED, path + " is damaged; it says whose directory this is", e);
         }
         String version = properties.getProperty("version", "");
         // before the CRC: a newer version may have another one
         if (version.matches("[0-9]{1,9}") && Integer.parseInt(version) > DirectoryIdentity.FORMAT_VERSION) {
-            throw new StorageException(
+            throw new LogException(
                     Kind.FOREIGN,
                     path + " has format version " + version + ", this program knows versions up to "
                             + DirectoryIdentity.FORMAT_VERSION);
         }
         int crcAt = whole.indexOf(CRC_LINE);
         if (crcAt < 0 || !whole.equals(whole.substring(0, crcAt) + CRC_LINE + crc(whole.substring(0, crcAt)) + "\n")) {
-            throw new StorageException(Kind.DAMAGED, path + " is damaged; it says whose directory this is");
+            throw new LogException(Kind.DAMAGED, path + " is damaged; it says whose directory this is");
         }
         return new DirectoryIdentity(
                 DirectoryIdentity.parseId(properties.getProperty("cluster.id", "")),

@@ -2,8 +2,8 @@
 package io.varve.storage.directory;
 
 import io.varve.storage.DirectoryIdentity;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.FileStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,13 +12,13 @@ import java.nio.file.Path;
 public final class NewDirectory {
     private NewDirectory() {}
 
-    public static void format(FileStore files, Path path, DirectoryIdentity identity) throws StorageException {
+    public static void format(FileStore files, Path path, DirectoryIdentity identity) throws LogException {
         try {
             files.createDirectories(path);
             for (String name : files.list(path)) {
                 boolean ours = name.equals("raft") || name.equals("lost+found") || name.endsWith(".tmp");
                 if (!ours && !name.equals("catalogue") && !name.equals("epochs") && !name.equals("logs")) {
-                    throw new StorageException(
+                    throw new LogException(
                             Kind.FOREIGN, path + " is not empty: it holds " + name + "; nothing was changed");
                 }
             }
@@ -31,12 +31,12 @@ public final class NewDirectory {
                 files.forceDirectory(parent);
             }
         } catch (IOException e) {
-            throw StorageException.of(path + ": format", e);
+            throw LogException.of(path + ": format", e);
         }
     }
 
     /** See {@link io.varve.storage.DataDirectory#identify}. */
-    public static DirectoryIdentity identify(FileStore files, Path path) throws StorageException {
+    public static DirectoryIdentity identify(FileStore files, Path path) throws LogException {
         return MetaFile.read(files, path);
     }
 }

@@ -7,11 +7,11 @@ import io.varve.storage.DirectorySettings;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.IoPool;
 import io.varve.storage.IoPool.Step;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.journal.Journal;
 import io.varve.storage.segment.Checkpoint;
@@ -61,8 +61,8 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     /** On their way out: what the disk refused of that, the next attempt does. */
     private final Set<LogId> leaving = ConcurrentHashMap.newKeySet();
 
-    private @Nullable StorageException failure; // guarded by this
-    private @Nullable Consumer<StorageException> offlineListener; // guarded by this
+    private @Nullable LogException failure; // guarded by this
+    private @Nullable Consumer<LogException> offlineListener; // guarded by this
     private boolean closed; // guarded by this
 
     private OpenDirectory(
@@ -89,7 +89,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
                 new JournaledLogs(logs, this));
     }
 
-    public static DataDirectory open(FileStore files, Path path, DirectorySettings settings) throws StorageException {
+    public static DataDirectory open(FileStore files, Path path, DirectorySettings settings) throws LogException {
         MetaFile.read(files, path); // before the lock: it would leave a file in a directory that is not ours
         Closeable lock = DirectoryLock.take(files, path);
         boolean opened = false;
@@ -100,7 +100,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
             return directory;
         } catch (IOException e) {
             new FlushFailureMark(files, path).set(); // perhaps it was a flush
-            throw StorageException.of(path + ": opening", e);
+            throw LogException.of(path + ": opening", e);
         } finally {
             if (!opened) {
                 DirectoryLock.giveBack(lock);
@@ -186,13 +186,13 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
-    public PartitionLog create(LogId id, LogSettings logSettings) throws StorageException {
+    public PartitionLog create(LogId id, LogSettings logSettings) throws LogException {
         createAll(Map.of(id, logSettings));
         return find(id).orElseThrow(() -> onItsWayOut(id));
     }
 
     @Override
-    public void createAll(Map<LogId, LogSettings> wanted) throws StorageException {
+    public void createAll(Map<LogId, LogSettings> wanted) throws LogException {
         Map<LogId, SegmentedLog> created = new TreeMap<>();
         try {
             for (Map.Entry<LogId, LogSettings> each : wanted.entrySet()) {
@@ -215,26 +215,26 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         created.forEach(logs::putIfAbsent);
     }
 
-    private static StorageException onItsWayOut(LogId id) {
-        return new StorageException(Kind.CLOSED, "log " + id + " is on its way out, its files are not gone yet");
+    private static LogException onItsWayOut(LogId id) {
+        return new LogException(Kind.CLOSED, "log " + id + " is on its way out, its files are not gone yet");
     }
 
     @Override
-    public void delete(LogId id) throws StorageException {
+    public void delete(LogId id) throws LogException {
         remove(id, () -> folders.delete(id));
     }
 
     @Override
-    public void setAside(LogId id) throws StorageException {
+    public void setAside(LogId id) throws LogException {
         remove(id, () -> folders.setAside(id));
     }
 
     @Override
-    public PartitionLog startAfresh(LogId id) throws StorageException {
+    public PartitionLog startAfresh(LogId id) throws LogException {
         requireOpen();
         SegmentedLog damaged = logs.get(id);
         if (damaged == null) {
-            throw new StorageException(Kind.CLOSED, "log " + id + " is not here");
+            throw new LogException(Kind.CLOSED, "log " + id + " is not here");
         }
         try {
             await(damaged.abandon());
@@ -252,12 +252,12 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
-    public int deleteDamaged(Duration age, int most) throws StorageException {
+    public int deleteDamaged(Duration age, int most) throws LogException {
         return folders.deleteDamaged(age, most);
     }
 
     @Override
-    public List<String> scrub() throws StorageException {
+    public List<String> scrub() throws LogException {
         requireOpen();
         try {
             return new DirectoryScrub(files, path, identity).run(catalogue, epochs, () -> {
@@ -275,7 +275,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     /** First nobody uses it, then the catalogue forgets it, then its traces go: a crash in between is finished at the next start. */
-    private void remove(LogId id, Removal files) throws StorageException {
+    private void remove(LogId id, Removal files) throws LogException {
         SegmentedLog log = logs.get(id);
         if (log == null && !leaving.contains(id)) {
             return;
@@ -317,8 +317,8 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     /** The catalogue takes nothing more after a failed flush (P36), so only a full disk may be tried again. */
-    private StorageException failed(String doing, IOException e) {
-        StorageException cause = StorageException.of(path + ": " + doing, e);
+    private LogException failed(String doing, IOException e) {
+        LogException cause = LogException.of(path + ": " + doing, e);
         if (cause.kind() == Kind.IO) {
             goOffline(cause);
         }
@@ -326,16 +326,16 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
-    public int deleteStrays(Duration age) throws StorageException {
+    public int deleteStrays(Duration age) throws LogException {
         return folders.deleteStrays(age);
     }
 
     @Override
-    public void checkpoint() throws StorageException {
+    public void checkpoint() throws LogException {
         try {
             checkpoints.write(this::currentCheckpoints);
         } catch (IOException e) {
-            throw StorageException.of(path + ": writing checkpoints", e);
+            throw LogException.of(path + ": writing checkpoints", e);
         }
     }
 
@@ -351,22 +351,22 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
-    public long freeBytes() throws StorageException {
+    public long freeBytes() throws LogException {
         try {
             return files.freeBytes(path);
         } catch (IOException e) {
-            throw StorageException.of(path + ": asking for free space", e);
+            throw LogException.of(path + ": asking for free space", e);
         }
     }
 
     @Override
-    public synchronized Optional<StorageException> failure() {
+    public synchronized Optional<LogException> failure() {
         return Optional.ofNullable(failure);
     }
 
     @Override
-    public void onOffline(Consumer<StorageException> listener) {
-        Optional<StorageException> already;
+    public void onOffline(Consumer<LogException> listener) {
+        Optional<LogException> already;
         synchronized (this) {
             offlineListener = listener;
             already = failure();
@@ -375,8 +375,8 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
-    public void goOffline(StorageException cause) {
-        Consumer<StorageException> listener;
+    public void goOffline(LogException cause) {
+        Consumer<LogException> listener;
         synchronized (this) {
             if (failure != null) {
                 return;
@@ -392,13 +392,13 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         }
     }
 
-    private synchronized void requireOpen() throws StorageException {
-        StorageException offline = failure;
+    private synchronized void requireOpen() throws LogException {
+        LogException offline = failure;
         if (offline != null) {
-            throw new StorageException(Kind.IO, path + " is offline: " + offline.getMessage(), offline);
+            throw new LogException(Kind.IO, path + " is offline: " + offline.getMessage(), offline);
         }
         if (closed) {
-            throw new StorageException(Kind.CLOSED, path + " is closed");
+            throw new LogException(Kind.CLOSED, path + " is closed");
         }
     }
 
@@ -453,7 +453,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
-    public void close() throws StorageException {
+    public void close() throws LogException {
         synchronized (this) {
             if (closed) {
                 return;
@@ -480,7 +480,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         }
         first = attempt(first, lock::close);
         if (first != null) {
-            throw StorageException.of(path + ": closing", first);
+            throw LogException.of(path + ": closing", first);
         }
     }
 

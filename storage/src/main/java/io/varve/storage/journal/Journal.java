@@ -6,9 +6,9 @@ import io.varve.storage.Chunk;
 import io.varve.storage.IoPool;
 import io.varve.storage.IoPool.Step;
 import io.varve.storage.JournalSettings;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
 import io.varve.storage.file.FileStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -65,7 +65,7 @@ public final class Journal {
         List<Chunk> chunks();
 
         /** Called once, on an I/O thread. */
-        void ended(Outcome outcome, @Nullable StorageException cause);
+        void ended(Outcome outcome, @Nullable LogException cause);
     }
 
     /** What the journal needs of its directory. */
@@ -73,7 +73,7 @@ public final class Journal {
         /** Flushes the log's own file, if it was not flushed to {@code endOffset}; completes at once if it was, or if there is no such log. */
         CompletableFuture<Void> flush(LogId id, long endOffset);
 
-        void goOffline(StorageException cause);
+        void goOffline(LogException cause);
     }
 
     private final FileStore files;
@@ -211,7 +211,7 @@ public final class Journal {
     private void run() {
         List<Turn> turns = next();
         Outcome outcome = Outcome.FAILED;
-        StorageException cause = null;
+        LogException cause = null;
         try {
             outcome = write(turns);
         } catch (IOException e) {
@@ -232,7 +232,7 @@ public final class Journal {
     }
 
     /** One log that fails must not strand the others. */
-    private static void end(Turn turn, Outcome outcome, @Nullable StorageException cause) {
+    private static void end(Turn turn, Outcome outcome, @Nullable LogException cause) {
         try {
             turn.ended(outcome, cause);
         } catch (Throwable e) {
@@ -278,7 +278,7 @@ public final class Journal {
     private boolean writeGroup(List<GroupFormat.Entry> entries, List<ByteBuffer> batches, boolean mustHaveRoom)
             throws IOException {
         if (!usable) {
-            throw new StorageException(Kind.IO, directory + ": its flush has failed before");
+            throw new LogException(Kind.IO, directory + ": its flush has failed before");
         }
         long bytes = GroupFormat.ENTRIES_AT + (long) entries.size() * GroupFormat.ENTRY_BYTES;
         for (ByteBuffer batch : batches) {
@@ -294,7 +294,7 @@ public final class Journal {
         } catch (FlushFailed e) {
             throw e.why;
         } catch (IOException e) { // the next group does not know this one
-            if (mustHaveRoom || StorageException.of("journal", e).kind() != Kind.DISK_FULL) {
+            if (mustHaveRoom || LogException.of("journal", e).kind() != Kind.DISK_FULL) {
                 throw e;
             }
             return false;
@@ -342,7 +342,7 @@ public final class Journal {
         try {
             file.force();
         } catch (IOException e) {
-            throw new FlushFailed(new StorageException(Kind.IO, file.path() + ": flush failed: " + e.getMessage(), e));
+            throw new FlushFailed(new LogException(Kind.IO, file.path() + ": flush failed: " + e.getMessage(), e));
         }
     }
 
@@ -424,7 +424,7 @@ public final class Journal {
      * What the journal has of the log from {@code offset} on, the edge of a batch, is not the log's any more; durable when this returns. The log has
      * flushed its own file, or what the journal loses here would be lost with it.
      */
-    public void cut(LogId id, long offset) throws StorageException {
+    public void cut(LogId id, long offset) throws LogException {
         writing.lock();
         try {
             boolean any = false;
@@ -438,7 +438,7 @@ public final class Journal {
                 }
             }
         } catch (IOException e) {
-            StorageException cause = StorageException.of("journal: cut of log " + id + " at " + offset, e);
+            LogException cause = LogException.of("journal: cut of log " + id + " at " + offset, e);
             if (cause.kind() != Kind.DISK_FULL) {
                 offline(cause);
             }
@@ -448,8 +448,8 @@ public final class Journal {
         }
     }
 
-    private StorageException offline(IOException e) {
-        StorageException cause = StorageException.of(directory + ": writing", e);
+    private LogException offline(IOException e) {
+        LogException cause = LogException.of(directory + ": writing", e);
         usable = false;
         logs.goOffline(cause);
         return cause;

@@ -2,7 +2,7 @@
 package io.varve.storage.segment;
 
 import io.varve.storage.Damage;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import java.util.List;
@@ -71,11 +71,11 @@ final class BatchFinder {
         return walk;
     }
 
-    StorageException damaged(Segment segment, HeaderWalk walk) {
+    LogException damaged(Segment segment, HeaderWalk walk) {
         return damaged(segment, walk.offset(), walk.position(), String.valueOf(walk.problem()));
     }
 
-    StorageException damaged(Segment segment, long offset, long position, String why) {
+    LogException damaged(Segment segment, long offset, long position, String why) {
         suspicions.raise(offset);
         return state.health.exception(new Damage(offset, segment.path() + " at byte " + position + ": " + why));
     }

@@ -6,8 +6,8 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.varve.record.BatchHeader;
 import io.varve.storage.BatchVisitor;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -38,13 +38,12 @@ final class ColdReads {
         T read(Segment segment, StoreFile file) throws IOException;
     }
 
-    ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator)
-            throws StorageException {
+    ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator) throws LogException {
         for (int attempt = 1; ; attempt++) {
             int cuts = state.offsets.cuts();
             try {
                 return readOnce(offset, maxBytes, endOffsetExclusive, allocator);
-            } catch (StorageException e) {
+            } catch (LogException e) {
                 boolean overtaken = state.offsets.cuts() != cuts || (cuts & 1) == 1;
                 boolean mayPass = e.kind() == Kind.DAMAGED || e.kind() == Kind.IO;
                 if (!mayPass || !overtaken || attempt == ATTEMPTS) {
@@ -55,12 +54,12 @@ final class ColdReads {
     }
 
     private ByteBuf readOnce(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator)
-            throws StorageException {
+            throws LogException {
         state.health.requireServed();
         long written = state.offsets.writtenEnd(); // before the segments: they are published first
         long end = Math.min(endOffsetExclusive, written);
         if (offset < state.offsets.start() || offset > written) {
-            throw new StorageException(
+            throw new LogException(
                     Kind.OUT_OF_RANGE,
                     "log " + state.id + ": offset " + offset + " is not in [" + state.offsets.start() + ", " + written
                             + "]");
@@ -111,7 +110,7 @@ final class ColdReads {
     }
 
     /** Shows every batch header that ends above {@code fromOffset}, and at or below {@code endOffset}. */
-    void replay(long fromOffset, long endOffset, BatchVisitor visitor) throws StorageException {
+    void replay(long fromOffset, long endOffset, BatchVisitor visitor) throws LogException {
         state.health.requireServed();
         long written = state.offsets.writtenEnd();
         long end = Math.min(endOffset, written);
@@ -142,22 +141,22 @@ final class ColdReads {
         }
     }
 
-    <T> T in(Segment segment, Reading<T> reading) throws StorageException {
+    <T> T in(Segment segment, Reading<T> reading) throws LogException {
         return in(segment, true, reading);
     }
 
     /** Leaves a file closed that nobody else has read lately. */
-    <T> T briefly(Segment segment, Reading<T> reading) throws StorageException {
+    <T> T briefly(Segment segment, Reading<T> reading) throws LogException {
         return in(segment, false, reading);
     }
 
-    private <T> T in(Segment segment, boolean lasting, Reading<T> reading) throws StorageException {
+    private <T> T in(Segment segment, boolean lasting, Reading<T> reading) throws LogException {
         try {
             for (Segment now = newest(segment); ; now = newest(now)) {
                 StoreFile file;
                 try {
                     file = lasting ? now.acquire() : now.acquireBriefly();
-                } catch (StorageException gone) {
+                } catch (LogException gone) {
                     if (now.successor() != null) {
                         continue; // compacted in this moment
                     }
@@ -170,7 +169,7 @@ final class ColdReads {
                 }
             }
         } catch (IOException e) {
-            throw StorageException.of("log " + state.id + ": read of " + segment.path(), e);
+            throw LogException.of("log " + state.id + ": read of " + segment.path(), e);
         }
     }
 
@@ -182,11 +181,11 @@ final class ColdReads {
         return now;
     }
 
-    Segment segmentOf(long offset) throws StorageException {
+    Segment segmentOf(long offset) throws LogException {
         Segments segments = state.segments();
         int index = segments.floorIndex(offset);
         if (index < 0) {
-            throw new StorageException(
+            throw new LogException(
                     Kind.OUT_OF_RANGE, "log " + state.id + ": offset " + offset + " was deleted meanwhile");
         }
         return segments.all().get(index);

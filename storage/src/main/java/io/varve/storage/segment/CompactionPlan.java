@@ -3,7 +3,7 @@ package io.varve.storage.segment;
 
 import io.varve.storage.CompactionRequest;
 import io.varve.storage.CompactionSettings;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +37,7 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
                     reads.finder().verifyTimes(now, file);
                     return Boolean.TRUE;
                 });
-            } catch (StorageException e) { // The segment counts as young until the next attempt.
+            } catch (LogException e) { // The segment counts as young until the next attempt.
                 LOG.warn("{}: could not verify its timestamps: {}", segment, e.getMessage());
             }
             return;

@@ -3,8 +3,8 @@ package io.varve.storage.segment;
 
 import io.varve.storage.Damage;
 import io.varve.storage.IoPool.Step;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.FileStore;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -53,7 +53,7 @@ final class LogChanges {
             return written;
         }
         if (offset < start) {
-            throw new StorageException(
+            throw new LogException(
                     Kind.OUT_OF_RANGE, "log " + state.id + ": truncation to " + offset + ", it begins at " + start);
         }
         Segments before = state.segments();
@@ -124,7 +124,7 @@ final class LogChanges {
             state.cutEpochs(end);
         } catch (IOException e) {
             String doing = "forgetting epochs from " + end;
-            StorageException cause = StorageException.of("log " + state.id + ": " + doing, e);
+            LogException cause = LogException.of("log " + state.id + ": " + doing, e);
             throw cause.kind() == Kind.IO ? writer.offline(doing, e) : cause;
         }
     }
@@ -156,7 +156,7 @@ final class LogChanges {
         forgetJournaled(0);
         try {
             state.offsets.resetBegins(offset);
-        } catch (StorageException e) {
+        } catch (LogException e) {
             throw e.kind() == Kind.DISK_FULL ? e : writer.offline("reset to " + offset, e);
         }
         Segments before = state.segments();
@@ -239,9 +239,9 @@ final class LogChanges {
     /** Recovers in place. What was reported as flushed is this log's recovery point. */
     long reopen() throws IOException {
         state.health.requireServed();
-        StorageException offline = state.home.failure().orElse(null);
+        LogException offline = state.home.failure().orElse(null);
         if (offline != null) {
-            throw new StorageException(
+            throw new LogException(
                     Kind.IO, "log " + state.id + ": its directory is offline: " + offline.getMessage(), offline);
         }
         if (state.health.failure() == null) {
@@ -257,7 +257,7 @@ final class LogChanges {
         try {
             recovered = new LogRecovery(state, known, durable).recover();
         } catch (IOException e) {
-            StorageException cause = StorageException.of("log " + state.id + ": recovery", e);
+            LogException cause = LogException.of("log " + state.id + ": recovery", e);
             if (cause.kind() == Kind.DISK_FULL && !(e instanceof FlushFailedException)) {
                 throw cause; // the log stays as it was, to be reopened when there is room
             }

@@ -8,8 +8,8 @@ import io.varve.storage.CompactionPass;
 import io.varve.storage.CompactionReport;
 import io.varve.storage.CompactionRequest;
 import io.varve.storage.IoPool.Step;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -91,7 +91,7 @@ final class LogCompaction implements CompactionPass {
     }
 
     @Override
-    public long step(long maxBytes, long nowMillis) throws StorageException {
+    public long step(long maxBytes, long nowMillis) throws LogException {
         if (isDone()) {
             return 0;
         }
@@ -113,12 +113,12 @@ final class LogCompaction implements CompactionPass {
         }
     }
 
-    private StorageException failed(Exception e) {
+    private LogException failed(Exception e) {
         String doing = "log " + state.id + ": compaction";
         if (!(e instanceof IOException io)) {
-            return new StorageException(Kind.IO, doing + " failed: " + e, e);
+            return new LogException(Kind.IO, doing + " failed: " + e, e);
         }
-        StorageException cause = StorageException.of(doing, io);
+        LogException cause = LogException.of(doing, io);
         if (e instanceof FlushFailedException) {
             state.home.goOffline(cause); // P36
         }
@@ -252,7 +252,7 @@ final class LogCompaction implements CompactionPass {
                 return false;
             }
             case OVERTAKEN ->
-                throw new StorageException(
+                throw new LogException(
                         Kind.OUT_OF_RANGE, "log " + state.id + ": it was cut or deleted while it was compacted");
             case DONE ->
                 reads.briefly(next, (segment, file) -> {
@@ -275,7 +275,7 @@ final class LogCompaction implements CompactionPass {
         CompactionMark.Pass pass = new CompactionMark.Pass(endOffset, nowMillis);
         long retentionMillis = state.settings().compaction().deleteRetentionMillis();
         if (!state.compaction.passed(cuts, pass, firstTombstone, retentionMillis)) {
-            throw new StorageException(
+            throw new LogException(
                     Kind.OUT_OF_RANGE, "log " + state.id + ": it was cut or began anew while it was compacted");
         }
         phase = Phase.DONE;

@@ -2,9 +2,9 @@
 package io.varve.storage.segment;
 
 import io.varve.storage.Damage;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +21,7 @@ final class LogHealth {
     /** What the checkpoint file goes on saying of a log whose damage was found while it was open. */
     private volatile @Nullable Checkpoint checkpointBefore;
 
-    private volatile @Nullable StorageException failure;
+    private volatile @Nullable LogException failure;
     private volatile boolean closed;
 
     LogHealth(LogId id, LogOffsets offsets) {
@@ -35,7 +35,7 @@ final class LogHealth {
     }
 
     @Nullable
-    StorageException failure() {
+    LogException failure() {
         return failure;
     }
 
@@ -53,34 +53,33 @@ final class LogHealth {
         return damage == null && isRunning();
     }
 
-    void requireServed() throws StorageException {
+    void requireServed() throws LogException {
         Damage known = damage;
         if (known != null) {
             throw exception(known);
         }
         if (closed) {
-            throw new StorageException(Kind.CLOSED, "log " + id + " is closed");
+            throw new LogException(Kind.CLOSED, "log " + id + " is closed");
         }
     }
 
-    void requireRunning() throws StorageException {
+    void requireRunning() throws LogException {
         if (closed) {
-            throw new StorageException(Kind.CLOSED, "log " + id + " is closed");
+            throw new LogException(Kind.CLOSED, "log " + id + " is closed");
         }
-        StorageException known = failure;
+        LogException known = failure;
         if (known != null) {
-            throw new StorageException(Kind.CLOSED, "log " + id + " has failed before: " + known.getMessage());
+            throw new LogException(Kind.CLOSED, "log " + id + " has failed before: " + known.getMessage());
         }
     }
 
-    void requireUsable() throws StorageException {
+    void requireUsable() throws LogException {
         requireServed();
         requireRunning();
     }
 
-    StorageException exception(Damage at) {
-        return new StorageException(
-                Kind.DAMAGED, "log " + id + ": damaged at offset " + at.offset() + ": " + at.detail());
+    LogException exception(Damage at) {
+        return new LogException(Kind.DAMAGED, "log " + id + ": damaged at offset " + at.offset() + ": " + at.detail());
     }
 
     /** What the checkpoint file is to say; null for a log that was opened damaged, whose last checkpoint stays as it is. */
@@ -108,7 +107,7 @@ final class LogHealth {
         damage = at;
     }
 
-    void failed(StorageException cause) {
+    void failed(LogException cause) {
         failure = cause;
     }
 

@@ -3,8 +3,8 @@ package io.varve.storage.segment;
 
 import io.varve.storage.EpochEntry;
 import io.varve.storage.IoPool;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
-import io.varve.storage.StorageException;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.journal.Journal;
 import java.io.IOException;
@@ -37,7 +37,7 @@ public interface LogHome {
     void filesGone(LogId id) throws IOException;
 
     /** Writes the checkpoints of all logs; durable when it returns. */
-    void checkpoint() throws StorageException;
+    void checkpoint() throws LogException;
 
     /**
      * Whether a flush failed in the life of this page cache: the kernel may then show bytes as clean that never reached the disk, and only writing them
@@ -49,7 +49,7 @@ public interface LogHome {
     boolean closedCleanly();
 
     /** A flush failed: nothing in this directory can be trusted to become durable any more (P36). */
-    void goOffline(StorageException cause);
+    void goOffline(LogException cause);
 
-    Optional<StorageException> failure();
+    Optional<LogException> failure();
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 
 /**
  * Where a log begins and ends, and what the checkpoint file says of that. Invariant (I10): start <= segmentFlushedEnd <= flushedEnd <= writtenEnd <=
@@ -109,7 +109,7 @@ final class LogOffsets {
         start = to;
     }
 
-    void checkpointStart() throws StorageException {
+    void checkpointStart() throws LogException {
         long checkpointed = start;
         home.checkpoint();
         durableStart = checkpointed;
@@ -120,7 +120,7 @@ final class LogOffsets {
      * falls first, or recovery would take the shorter log for a damaged one; a full disk leaves everything as it was. Until the shorter files are
      * {@link #flushed}, also if that fails, no later checkpoint says more.
      */
-    void cutBegins(long batchStart, long end) throws StorageException {
+    void cutBegins(long batchStart, long end) throws LogException {
         long flushed = flushedEnd;
         long committed = highWatermark;
         segmentFlushedEnd = Math.min(flushed, batchStart);
@@ -128,7 +128,7 @@ final class LogOffsets {
         highWatermark = Math.min(committed, end);
         try {
             home.checkpoint();
-        } catch (StorageException e) {
+        } catch (LogException e) {
             flushed(flushed);
             highWatermark = committed;
             throw e;
@@ -139,11 +139,11 @@ final class LogOffsets {
     }
 
     /** From here on a restart finishes the reset. A full disk leaves everything as it was; after another failure nobody knows what a restart would find. */
-    void resetBegins(long offset) throws StorageException {
+    void resetBegins(long offset) throws LogException {
         resetOffset = offset;
         try {
             home.checkpoint();
-        } catch (StorageException e) {
+        } catch (LogException e) {
             if (e.kind() == Kind.DISK_FULL) {
                 resetOffset = NO_RESET;
             }
@@ -159,12 +159,12 @@ final class LogOffsets {
     }
 
     /** The log is empty where its reset led to; only when a checkpoint says so may anything be appended. */
-    void resetEnds() throws StorageException {
+    void resetEnds() throws LogException {
         long offset = resetOffset;
         resetOffset = NO_RESET;
         try {
             checkpointStart();
-        } catch (StorageException e) {
+        } catch (LogException e) {
             resetOffset = offset; // reopening finishes it
             throw e;
         }

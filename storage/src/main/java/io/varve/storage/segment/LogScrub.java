@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.PartitionLog.Scrubbed;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import java.util.List;
@@ -29,7 +29,7 @@ final class LogScrub {
         this.producers = producers;
     }
 
-    Scrubbed scrub(long fromOffset, int maxBytes) throws StorageException {
+    Scrubbed scrub(long fromOffset, int maxBytes) throws LogException {
         state.health.requireServed();
         long offset = Math.max(fromOffset, state.offsets.start());
         Segments segments = state.segments();
@@ -41,7 +41,7 @@ final class LogScrub {
         }
         try {
             return reads.briefly(sealed.get(index), (segment, file) -> scrub(segment, file, offset, maxBytes));
-        } catch (StorageException e) {
+        } catch (LogException e) {
             if (e.kind() == Kind.OUT_OF_RANGE) { // deleted, or replaced, meanwhile
                 return new Scrubbed(offset, 0, 0, false);
             }
@@ -78,11 +78,11 @@ final class LogScrub {
     }
 
     /** A snapshot that is damaged only takes the place of an older one. */
-    private void scrubSnapshots() throws StorageException {
+    private void scrubSnapshots() throws LogException {
         try {
             producers.deleteDamaged();
         } catch (IOException e) {
-            throw StorageException.of("log " + state.id + ": deleting damaged producer snapshots", e);
+            throw LogException.of("log " + state.id + ": deleting damaged producer snapshots", e);
         }
     }
 }

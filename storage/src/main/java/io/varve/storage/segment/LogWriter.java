@@ -6,10 +6,10 @@ import io.varve.storage.Durability;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.IoPool;
 import io.varve.storage.IoPool.Step;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.LogListener;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.journal.Journal;
 import java.io.IOException;
@@ -192,7 +192,7 @@ final class LogWriter implements Runnable, Journal.Turn {
 
     /** The journal gives the log back to its task. */
     @Override
-    public void ended(Journal.Outcome outcome, @Nullable StorageException cause) {
+    public void ended(Journal.Outcome outcome, @Nullable LogException cause) {
         if (outcome == Journal.Outcome.DECLINED) {
             journalDeclined = true;
             work.again(true);
@@ -204,7 +204,7 @@ final class LogWriter implements Runnable, Journal.Turn {
                 state.offsets.journaled();
             } else {
                 String why = cause == null ? "the journal failed" : String.valueOf(cause.getMessage());
-                fail("flush at " + state.offsets.writtenEnd(), new StorageException(Kind.IO, why));
+                fail("flush at " + state.offsets.writtenEnd(), new LogException(Kind.IO, why));
             }
             endGroup();
         } finally { // also when a listener threw an error
@@ -296,7 +296,7 @@ final class LogWriter implements Runnable, Journal.Turn {
         try {
             writer.force();
         } catch (IOException e) {
-            StorageException offline = StorageException.of("log " + state.id + ": flush of " + writer.segment(), e);
+            LogException offline = LogException.of("log " + state.id + ": flush of " + writer.segment(), e);
             state.home.goOffline(offline);
             throw offline;
         }
@@ -316,7 +316,7 @@ final class LogWriter implements Runnable, Journal.Turn {
     }
 
     /** For logs whose durability is {@code written}; a failure is the log's. */
-    void flushOrFail() throws StorageException {
+    void flushOrFail() throws LogException {
         state.health.requireRunning();
         try {
             flush();
@@ -325,7 +325,7 @@ final class LogWriter implements Runnable, Journal.Turn {
         }
     }
 
-    void roll() throws StorageException {
+    void roll() throws LogException {
         state.health.requireRunning();
         try {
             Segment last = state.segments().last();
@@ -356,21 +356,21 @@ final class LogWriter implements Runnable, Journal.Turn {
             if (e instanceof Error) {
                 fail("change", e); // it may have come anywhere, half way through
             }
-            StorageException cause = asStorageException("change", e);
+            LogException cause = asStorageException("change", e);
             completion = () -> change.fail(cause);
         }
         completion.run();
     }
 
     /** For changes that write: their failure is the log's. */
-    void failing(String doing, Exception e) throws StorageException {
+    void failing(String doing, Exception e) throws LogException {
         fail(doing, e);
         throw asStorageException(doing, e);
     }
 
     /** A flush may have been what failed: what the disk holds is not known any more (P36). */
-    StorageException offline(String doing, IOException e) {
-        StorageException cause = asStorageException(doing, e);
+    LogException offline(String doing, IOException e) {
+        LogException cause = asStorageException(doing, e);
         state.home.goOffline(cause);
         fail(doing, cause);
         return cause;
@@ -380,7 +380,7 @@ final class LogWriter implements Runnable, Journal.Turn {
         if (state.health.failure() != null) {
             return;
         }
-        StorageException cause = asStorageException(doing, e);
+        LogException cause = asStorageException(doing, e);
         String said = "log %s: failed, written to %d, flushed to %d: %s"
                 .formatted(state.id, state.offsets.writtenEnd(), state.offsets.flushedEnd(), cause.getMessage());
         if (state.home.failure().filter(known -> known == cause).isPresent()) {
@@ -397,10 +397,10 @@ final class LogWriter implements Runnable, Journal.Turn {
         tell(listener -> listener.onFailure(cause, state.offsets.writtenEnd(), state.offsets.flushedEnd()));
     }
 
-    private StorageException asStorageException(String doing, Throwable e) {
+    private LogException asStorageException(String doing, Throwable e) {
         return e instanceof IOException io
-                ? StorageException.of("log " + state.id + ": " + doing, io)
-                : new StorageException(Kind.IO, "log " + state.id + ": " + doing + " failed: " + e, e);
+                ? LogException.of("log " + state.id + ": " + doing, io)
+                : new LogException(Kind.IO, "log " + state.id + ": " + doing + " failed: " + e, e);
     }
 
     /** A listener that throws must not stop the log. */
@@ -413,7 +413,7 @@ final class LogWriter implements Runnable, Journal.Turn {
     }
 
     /** Flushes and closes the active segment if nothing was written since the last call: thousands of idle logs need no descriptor. */
-    void closeIfIdle() throws StorageException {
+    void closeIfIdle() throws LogException {
         SegmentWriter writer = active;
         boolean idle = endLastSeen == state.offsets.writtenEnd();
         endLastSeen = state.offsets.writtenEnd();

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
+import io.varve.storage.LogException;
 import io.varve.storage.LogSettings;
-import io.varve.storage.StorageException;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -73,7 +73,7 @@ final class Retention {
     }
 
     /** Where the log should begin. */
-    long start(long nowMillis, long highWatermark) throws StorageException {
+    long start(long nowMillis, long highWatermark) throws LogException {
         state.health.requireServed();
         long end = Math.min(highWatermark, state.offsets.writtenEnd()); // before the segments: they are published first
         Segments segments = state.segments();
@@ -98,7 +98,7 @@ final class Retention {
         return start;
     }
 
-    private long startByTime(Segments segments, long logStart, long end, long nowMillis) throws StorageException {
+    private long startByTime(Segments segments, long logStart, long end, long nowMillis) throws LogException {
         long limit = state.settings().retentionMillis();
         long cutoff = nowMillis - limit;
         long start = logStart;
@@ -126,7 +126,7 @@ final class Retention {
             Expired expired = reads.briefly(segment, (s, file) -> {
                 try {
                     return expiredIn(s, file, from, until, cutoff);
-                } catch (StorageException damage) {
+                } catch (LogException damage) {
                     reads.finder().verifyTimes(s, file); // so that a later check can expire the segment as a whole
                     throw damage;
                 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
@@ -115,7 +115,7 @@ final class Segment {
 
     private synchronized StoreFile acquire(boolean lasting) throws IOException {
         if (deleted) {
-            throw new StorageException(Kind.OUT_OF_RANGE, path() + " was deleted meanwhile");
+            throw new LogException(Kind.OUT_OF_RANGE, path() + " was deleted meanwhile");
         }
         StoreFile open = file;
         if (open == null || !open.isOpen()) {

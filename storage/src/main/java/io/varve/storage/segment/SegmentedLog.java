@@ -10,12 +10,12 @@ import io.varve.storage.CompactionRequest;
 import io.varve.storage.Damage;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.IoPool.Step;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogListener;
 import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.ProducerSnapshot;
-import io.varve.storage.StorageException;
 import io.varve.storage.TimestampOffset;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -191,7 +191,7 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
-    public Optional<StorageException> failure() {
+    public Optional<LogException> failure() {
         return Optional.ofNullable(state.health.failure());
     }
 
@@ -212,46 +212,46 @@ public final class SegmentedLog implements PartitionLog {
 
     @Override
     public ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator)
-            throws StorageException {
+            throws LogException {
         return reads.read(offset, maxBytes, endOffsetExclusive, allocator);
     }
 
     @Override
-    public Optional<TimestampOffset> offsetForTimestamp(long timestampMillis, long endOffset) throws StorageException {
+    public Optional<TimestampOffset> offsetForTimestamp(long timestampMillis, long endOffset) throws LogException {
         return new TimeLookup(state, reads).find(timestampMillis, endOffset);
     }
 
     @Override
-    public void replayBatches(long fromOffset, BatchVisitor visitor) throws StorageException {
+    public void replayBatches(long fromOffset, BatchVisitor visitor) throws LogException {
         reads.replay(fromOffset, Long.MAX_VALUE, visitor);
     }
 
     @Override
-    public Scrubbed scrub(long fromOffset, int maxBytes) throws StorageException {
+    public Scrubbed scrub(long fromOffset, int maxBytes) throws LogException {
         return new LogScrub(state, reads, producers).scrub(fromOffset, maxBytes);
     }
 
     @Override
-    public void replayBatches(long fromOffset, long endOffset, BatchVisitor visitor) throws StorageException {
+    public void replayBatches(long fromOffset, long endOffset, BatchVisitor visitor) throws LogException {
         reads.replay(fromOffset, endOffset, visitor);
     }
 
     @Override
-    public Optional<ProducerSnapshot> producerSnapshot(long endOffset) throws StorageException {
+    public Optional<ProducerSnapshot> producerSnapshot(long endOffset) throws LogException {
         try {
             return producers.latest(endOffset);
         } catch (IOException e) {
-            throw StorageException.of("log " + state.id + ": reading producer snapshots", e);
+            throw LogException.of("log " + state.id + ": reading producer snapshots", e);
         }
     }
 
     @Override
-    public void checkProducersAtStart() throws StorageException {
+    public void checkProducersAtStart() throws LogException {
         Optional<Damage> damage;
         try {
             damage = producers.damageAtStart();
         } catch (IOException e) {
-            throw StorageException.of("log " + state.id + ": reading producer snapshots", e);
+            throw LogException.of("log " + state.id + ": reading producer snapshots", e);
         }
         if (damage.isPresent()) {
             throw state.health.exception(damage.get());
@@ -259,16 +259,16 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
-    public long retentionStart(long nowMillis, long highWatermark) throws StorageException {
+    public long retentionStart(long nowMillis, long highWatermark) throws LogException {
         return retention.start(nowMillis, highWatermark);
     }
 
     @Override
-    public void writeProducerSnapshot(long endOffset, ByteBuffer bytes) throws StorageException {
+    public void writeProducerSnapshot(long endOffset, ByteBuffer bytes) throws LogException {
         try {
             producers.write(endOffset, bytes);
         } catch (IOException e) {
-            throw StorageException.of("log " + state.id + ": writing producer snapshot " + endOffset, e);
+            throw LogException.of("log " + state.id + ": writing producer snapshot " + endOffset, e);
         }
     }
 
@@ -350,7 +350,7 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     /** The directory went offline: so does the log. */
-    public void wentOffline(StorageException cause) {
+    public void wentOffline(LogException cause) {
         writer.submitAction(Step.CHANGE, () -> writer.fail("directory", cause));
     }
 

@@ -3,8 +3,8 @@ package io.varve.storage.segment;
 
 import io.varve.storage.Damage;
 import io.varve.storage.IoPool.Step;
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import java.util.Optional;
@@ -53,7 +53,7 @@ final class Suspicions {
         try {
             reads.in(reads.segmentOf(offset), (segment, file) -> wrongAt(segment, file, offset))
                     .ifPresent(this::found);
-        } catch (StorageException e) { // a disk that cannot be read now says nothing about what is on it
+        } catch (LogException e) { // a disk that cannot be read now says nothing about what is on it
             LOG.warn("log {}: looking again at offset {} failed: {}", state.id, offset, e.getMessage());
         }
     }
@@ -68,7 +68,7 @@ final class Suspicions {
         HeaderWalk walk;
         try {
             walk = reads.finder().find(segment, file, offset);
-        } catch (StorageException e) {
+        } catch (LogException e) {
             if (e.kind() != Kind.DAMAGED) {
                 throw e;
             }

@@ -6,7 +6,7 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.record.BatchReader;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import io.varve.storage.TimestampOffset;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
@@ -32,7 +32,7 @@ final class TimeLookup {
         this.reads = reads;
     }
 
-    Optional<TimestampOffset> find(long timestamp, long endOffset) throws StorageException {
+    Optional<TimestampOffset> find(long timestamp, long endOffset) throws LogException {
         state.health.requireServed();
         long end = Math.min(endOffset, state.offsets.writtenEnd());
         long start = state.offsets.start();
@@ -81,7 +81,7 @@ final class TimeLookup {
     }
 
     private @Nullable TimestampOffset findInBatch(HeaderWalk walk, long newest, long timestamp, long start, long end)
-            throws StorageException {
+            throws LogException {
         ByteBuf batch = reads.read(Math.max(start, walk.offset()), 1, Long.MAX_VALUE, UnpooledByteBufAllocator.DEFAULT);
         try {
             ByteBuffer bytes = batch.nioBuffer();

@@ -4,8 +4,8 @@ package io.varve.storage.file;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.varve.storage.StorageException;
-import io.varve.storage.StorageException.Kind;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.FileStore.Mode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,8 +36,7 @@ class SystemLanguageTest {
     }
 
     private static Kind kindOf(String said) {
-        return StorageException.of("log a-0: write at 17", new IOException(said))
-                .kind();
+        return LogException.of("log a-0: write at 17", new IOException(said)).kind();
     }
 
     /** The language is chosen when a process starts. */
@@ -70,7 +69,7 @@ class SystemLanguageTest {
             try (StoreFile full = new RealFiles().open(Path.of("/dev/full"), Mode.WRITE)) {
                 full.writeFully(ByteBuffer.allocate(1), 0);
             } catch (IOException e) {
-                StorageException known = StorageException.of("log a-0: write at 17", e);
+                LogException known = LogException.of("log a-0: write at 17", e);
                 System.out.println(known.kind() + " " + known.getMessage());
             }
         }

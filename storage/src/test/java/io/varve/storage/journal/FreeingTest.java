@@ -3,8 +3,8 @@ package io.varve.storage.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
-import io.varve.storage.StorageException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,7 +32,7 @@ class FreeingTest {
         }
 
         @Override
-        public void goOffline(StorageException cause) {
+        public void goOffline(LogException cause) {
             throw new AssertionError(cause);
         }
     };

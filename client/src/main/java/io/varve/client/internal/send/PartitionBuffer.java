@@ -44,7 +44,7 @@ final class PartitionBuffer {
     final int partition;
 
     private final BatchCodec codec;
-    private final MemoryBudget budget;
+    private final ProducerBuffer budget;
     private final Set<RecordBatch> incomplete;
     private final ArrayDeque<RecordBatch> full = new ArrayDeque<>(); // guarded by this
     private @Nullable RecordBatch open; // guarded by this
@@ -55,7 +55,7 @@ final class PartitionBuffer {
     private int unanswered; // guarded by this: sealed batches without an outcome
     private long turnBytes; // guarded by this: sealed since records were last told to move
 
-    PartitionBuffer(String topic, int partition, BatchCodec codec, MemoryBudget budget, Set<RecordBatch> incomplete) {
+    PartitionBuffer(String topic, int partition, BatchCodec codec, ProducerBuffer budget, Set<RecordBatch> incomplete) {
         this.topic = topic;
         this.partition = partition;
         this.codec = codec;

@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /** What happens to a send when memory is taken. <i>Thread-safe.</i> */
 final class Room {
-    private final MemoryBudget budget;
+    private final ProducerBuffer budget;
     private final Patience patience;
     private volatile @Nullable ErrorDetails closedBy;
 
-    Room(MemoryBudget budget, Patience patience) {
+    Room(ProducerBuffer budget, Patience patience) {
         this.budget = budget;
         this.patience = patience;
     }

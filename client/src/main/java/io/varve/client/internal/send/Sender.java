@@ -53,7 +53,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
     private final ClientContext context;
     private final ProducerSettings settings;
     private final Callbacks callbacks;
-    private final MemoryBudget budget;
+    private final ProducerBuffer budget;
     private final Room room;
     private final Counts counts;
     private final Map<String, TopicBuffers> topics;
@@ -71,7 +71,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
             ClientContext context,
             ProducerSettings settings,
             Callbacks callbacks,
-            MemoryBudget budget,
+            ProducerBuffer budget,
             Room room,
             Counts counts,
             Map<String, TopicBuffers> topics) {

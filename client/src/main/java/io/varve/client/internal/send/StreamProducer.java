@@ -42,7 +42,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
     private final ProducerSettings settings;
     private final Serde<K> keySerde;
     private final Serde<V> valueSerde;
-    private final MemoryBudget budget;
+    private final ProducerBuffer budget;
     private final Room room;
     private final Counts counts = new Counts();
     private final Callbacks callbacks;
@@ -56,7 +56,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         this.settings = settings;
         this.keySerde = keySerde;
         this.valueSerde = valueSerde;
-        this.budget = new MemoryBudget(settings.bufferMemoryBytes());
+        this.budget = new ProducerBuffer(settings.bufferMemoryBytes());
         this.room = new Room(budget, settings.patience());
         String name = context.threadName("producer");
         this.callbacks = new Callbacks(name + "-callbacks");

@@ -18,7 +18,7 @@ class PartitionBufferTest {
     private static final int BATCH_BYTES = 1000;
 
     private final PartitionBuffer buffer =
-            new PartitionBuffer("t", 0, BatchCodec.NONE, new MemoryBudget(1 << 20), new HashSet<>());
+            new PartitionBuffer("t", 0, BatchCodec.NONE, new ProducerBuffer(1 << 20), new HashSet<>());
 
     @Test
     void shouldGatherRecordsWithoutKeyBehindABatchThatIsUnderWay() {
@@ -55,7 +55,7 @@ class PartitionBufferTest {
 
     @Test
     void shouldHoldMemoryForWhatAnOpenBatchHasAndStayOpenWhenThereIsNoMore() {
-        MemoryBudget budget = new MemoryBudget(100_000);
+        ProducerBuffer budget = new ProducerBuffer(100_000);
         PartitionBuffer keyed = new PartitionBuffer("t", 0, BatchCodec.NONE, budget, new HashSet<>());
         budget.reserve(60_000);
         int records = 0;
@@ -74,7 +74,7 @@ class PartitionBufferTest {
 
     @Test
     void shouldNotMakeWaitAgainWhoBringsRoomForARecordThatNeedsANewBatch() {
-        MemoryBudget budget = new MemoryBudget(200_000);
+        ProducerBuffer budget = new ProducerBuffer(200_000);
         PartitionBuffer keyed = new PartitionBuffer("t", 0, BatchCodec.NONE, budget, new HashSet<>());
         offerKilobyte(keyed, 0);
         budget.reserve(300_000); // others have all the rest, and more

@@ -3,8 +3,8 @@ package io.varve.simulation.check;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,7 +15,7 @@ public final class LogReading {
     private LogReading() {}
 
     /** Every batch, each CRC computed anew. */
-    public static List<BatchSeen> written(PartitionLog log, ByteBufAllocator allocator) throws StorageException {
+    public static List<BatchSeen> written(PartitionLog log, ByteBufAllocator allocator) throws LogException {
         List<BatchSeen> all = new ArrayList<>();
         long end = log.writtenEndOffset();
         long at = log.logStartOffset();

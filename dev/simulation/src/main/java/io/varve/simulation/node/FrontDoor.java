@@ -5,7 +5,7 @@ import io.netty.buffer.Unpooled;
 import io.varve.client.internal.producer.TopicView;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchCheck;
@@ -204,7 +204,7 @@ final class FrontDoor implements NodeFront {
         List<TopicView.Leader> leaders = topic.get().partitions().stream()
                 .map(p -> new TopicView.Leader(p.leader(), p.leaderEpoch()))
                 .toList();
-        int maxBytes = (int) TopicConfigs.number(topic.get(), TopicConfigs.MAX_MESSAGE_BYTES);
+        int maxBytes = (int) TopicConfigCatalog.number(topic.get(), TopicConfigCatalog.MAX_MESSAGE_BYTES);
         reply.answer(new ClientAnswer.Metadata(
                 new TopicView(request.topic(), topic.get().id(), null, leaders, maxBytes)));
     }

@@ -2,9 +2,9 @@
 package io.varve.simulation.node;
 
 import io.varve.storage.DataDirectory;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
 import org.jspecify.annotations.Nullable;
 
 /** Reads what is sealed again, log by log, a little with each step. */
@@ -30,7 +30,7 @@ final class NodeScrub {
                 if (!done.finished()) {
                     return;
                 }
-            } catch (StorageException e) {
+            } catch (LogException e) {
                 // What is damaged the log tells by itself; what failed is looked at again in the next round.
             }
         }

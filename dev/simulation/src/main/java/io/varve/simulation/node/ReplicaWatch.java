@@ -13,9 +13,9 @@ import io.varve.simulation.check.LogReading;
 import io.varve.simulation.check.WorldEvents;
 import io.varve.storage.Chunk;
 import io.varve.storage.DataDirectory;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -176,16 +176,16 @@ final class ReplicaWatch implements ReplicaProbe {
         }
         try {
             events.recovered(node, log.id(), log.logStartOffset(), readAll(log));
-        } catch (StorageException e) {
+        } catch (LogException e) {
             events.recovered(node, log.id(), 0, List.of());
         }
     }
 
     /** An I/O error that waited for the next read may meet this one, which no node makes: then it looks again. */
-    private static List<BatchSeen> readAll(PartitionLog log) throws StorageException {
+    private static List<BatchSeen> readAll(PartitionLog log) throws LogException {
         try {
             return LogReading.written(log, HEAP);
-        } catch (StorageException e) {
+        } catch (LogException e) {
             return LogReading.written(log, HEAP);
         }
     }
@@ -193,8 +193,8 @@ final class ReplicaWatch implements ReplicaProbe {
     private static boolean isReadable(PartitionLog log) {
         try {
             return log.damage().isEmpty() && LogReading.written(log, HEAP) != null;
-        } catch (StorageException e) {
-            return e.kind() != StorageException.Kind.DAMAGED;
+        } catch (LogException e) {
+            return e.kind() != LogException.Kind.DAMAGED;
         }
     }
 }

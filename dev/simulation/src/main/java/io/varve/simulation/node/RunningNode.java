@@ -36,10 +36,10 @@ import io.varve.simulation.engine.NodeProcess;
 import io.varve.simulation.engine.StreamHandler;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectorySettings;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.RetentionClock;
-import io.varve.storage.StorageException;
 import io.varve.storage.file.FileStore;
 import java.io.IOException;
 import java.time.Duration;
@@ -248,7 +248,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushWorld.
             if (directory.failure().isEmpty()) {
                 directory.checkpoint();
             }
-        } catch (StorageException e) {
+        } catch (LogException e) {
             // Tried again; a failed flush takes the directory offline by itself.
         }
     }

@@ -8,7 +8,7 @@ import io.varve.simulation.engine.NodeProcess;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import io.varve.storage.testkit.SimFs;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -69,7 +69,7 @@ public final class SimHost {
                     fresh,
                     DATA,
                     new DirectoryIdentity(world.clusterId(), nodeId, directoryId, DirectoryIdentity.FORMAT_VERSION));
-        } catch (StorageException e) {
+        } catch (LogException e) {
             throw new IllegalStateException("a new disk cannot be formatted", e);
         }
         return fresh;

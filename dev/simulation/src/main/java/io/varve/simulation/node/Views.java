@@ -13,8 +13,8 @@ import io.varve.simulation.check.ReplicaView;
 import io.varve.simulation.engine.IdealLog;
 import io.varve.storage.Durability;
 import io.varve.storage.EpochEntry;
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
-import io.varve.storage.StorageException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -185,8 +185,8 @@ final class Views implements ClusterView {
         public @Nullable List<BatchSeen> readBack() {
             try {
                 return LogReading.written(hosted.log(), ReplicaWatch.HEAP);
-            } catch (StorageException e) {
-                if (e.kind() == StorageException.Kind.DAMAGED && !rots) {
+            } catch (LogException e) {
+                if (e.kind() == LogException.Kind.DAMAGED && !rots) {
                     throw new IllegalStateException("replica of " + hosted.partition() + " is damaged", e);
                 }
                 return null;

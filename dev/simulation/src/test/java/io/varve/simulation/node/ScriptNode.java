@@ -21,7 +21,7 @@ import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.replication.replica.Replica;
 import io.varve.storage.Chunk;
 import io.varve.storage.Durability;
-import io.varve.storage.StorageException;
+import io.varve.storage.LogException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,7 +73,7 @@ final class ScriptNode implements ReplicaPort {
     void failLog() {
         log.fail();
         event(each -> each.logFailed(
-                StorageException.Kind.IO, "broken", log.writtenEndOffset(), log.flushedEndOffset(), script.now));
+                LogException.Kind.IO, "broken", log.writtenEndOffset(), log.flushedEndOffset(), script.now));
     }
 
     /** One record, to be acknowledged by all in sync. */

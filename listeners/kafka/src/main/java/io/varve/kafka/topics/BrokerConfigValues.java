@@ -5,8 +5,8 @@ import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.ConfigKey;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.metadata.topic.TopicConfigKey;
 import io.varve.metadata.topic.TopicLimits;
 import io.varve.proto.v1.ConfigValue;
 import java.util.List;
@@ -28,22 +28,22 @@ final class BrokerConfigValues {
 
     /** Kafka's name for the broker's default of a topic config, and that config. */
     private static final Map<String, String> TOPIC_DEFAULTS = Map.ofEntries(
-            Map.entry("compression.type", TopicConfigs.COMPRESSION_TYPE),
-            Map.entry("log.cleaner.delete.retention.ms", TopicConfigs.DELETE_RETENTION_MS),
-            Map.entry("log.cleaner.max.compaction.lag.ms", TopicConfigs.MAX_COMPACTION_LAG_MS),
-            Map.entry("log.cleaner.min.cleanable.ratio", TopicConfigs.MIN_CLEANABLE_DIRTY_RATIO),
-            Map.entry("log.cleaner.min.compaction.lag.ms", TopicConfigs.MIN_COMPACTION_LAG_MS),
-            Map.entry("log.cleanup.policy", TopicConfigs.CLEANUP_POLICY),
-            Map.entry("log.index.interval.bytes", TopicConfigs.INDEX_INTERVAL_BYTES),
-            Map.entry("log.message.timestamp.after.max.ms", TopicConfigs.MESSAGE_TIMESTAMP_AFTER_MAX_MS),
-            Map.entry("log.message.timestamp.before.max.ms", TopicConfigs.MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
-            Map.entry("log.message.timestamp.type", TopicConfigs.MESSAGE_TIMESTAMP_TYPE),
-            Map.entry("log.retention.bytes", TopicConfigs.RETENTION_BYTES),
-            Map.entry("log.retention.ms", TopicConfigs.RETENTION_MS),
-            Map.entry("log.roll.ms", TopicConfigs.SEGMENT_MS),
-            Map.entry("log.segment.bytes", TopicConfigs.SEGMENT_BYTES),
-            Map.entry("message.max.bytes", TopicConfigs.MAX_MESSAGE_BYTES),
-            Map.entry("min.insync.replicas", TopicConfigs.MIN_INSYNC_REPLICAS));
+            Map.entry("compression.type", TopicConfigCatalog.COMPRESSION_TYPE),
+            Map.entry("log.cleaner.delete.retention.ms", TopicConfigCatalog.DELETE_RETENTION_MS),
+            Map.entry("log.cleaner.max.compaction.lag.ms", TopicConfigCatalog.MAX_COMPACTION_LAG_MS),
+            Map.entry("log.cleaner.min.cleanable.ratio", TopicConfigCatalog.MIN_CLEANABLE_DIRTY_RATIO),
+            Map.entry("log.cleaner.min.compaction.lag.ms", TopicConfigCatalog.MIN_COMPACTION_LAG_MS),
+            Map.entry("log.cleanup.policy", TopicConfigCatalog.CLEANUP_POLICY),
+            Map.entry("log.index.interval.bytes", TopicConfigCatalog.INDEX_INTERVAL_BYTES),
+            Map.entry("log.message.timestamp.after.max.ms", TopicConfigCatalog.MESSAGE_TIMESTAMP_AFTER_MAX_MS),
+            Map.entry("log.message.timestamp.before.max.ms", TopicConfigCatalog.MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
+            Map.entry("log.message.timestamp.type", TopicConfigCatalog.MESSAGE_TIMESTAMP_TYPE),
+            Map.entry("log.retention.bytes", TopicConfigCatalog.RETENTION_BYTES),
+            Map.entry("log.retention.ms", TopicConfigCatalog.RETENTION_MS),
+            Map.entry("log.roll.ms", TopicConfigCatalog.SEGMENT_MS),
+            Map.entry("log.segment.bytes", TopicConfigCatalog.SEGMENT_BYTES),
+            Map.entry("message.max.bytes", TopicConfigCatalog.MAX_MESSAGE_BYTES),
+            Map.entry("min.insync.replicas", TopicConfigCatalog.MIN_INSYNC_REPLICAS));
 
     private final Map<String, ConfigValue> settings = new TreeMap<>();
     private final SortedMap<String, DescribeConfigsResourceResult> values = new TreeMap<>();
@@ -78,11 +78,11 @@ final class BrokerConfigValues {
     private void addTopicDefaults() {
         TOPIC_DEFAULTS.forEach((name, config) ->
                 topicDefault(name, config, TopicConfigValues.type(key(config)), UnaryOperator.identity()));
-        topicDefault("log.retention.hours", TopicConfigs.RETENTION_MS, ConfigType.INT, BrokerConfigValues::hours);
-        topicDefault("log.roll.hours", TopicConfigs.SEGMENT_MS, ConfigType.INT, BrokerConfigValues::hours);
+        topicDefault("log.retention.hours", TopicConfigCatalog.RETENTION_MS, ConfigType.INT, BrokerConfigValues::hours);
+        topicDefault("log.roll.hours", TopicConfigCatalog.SEGMENT_MS, ConfigType.INT, BrokerConfigValues::hours);
         topicDefault(
                 ConfigDialect.UNCLEAN_ELECTION,
-                TopicConfigs.UNCLEAN_RECOVERY,
+                TopicConfigCatalog.UNCLEAN_RECOVERY,
                 ConfigType.BOOLEAN,
                 ConfigDialect::unclean);
     }
@@ -110,15 +110,15 @@ final class BrokerConfigValues {
     /** Adds what a topic gets that is created through this node without the config. */
     private void topicDefault(String name, String config, ConfigType type, UnaryOperator<String> convert) {
         Optional<String> set = Optional.ofNullable(settings.get(TOPIC_DEFAULT + config))
-                .map(setting -> TopicConfigs.plain(config, setting.getValue()));
-        String builtIn = config.equals(TopicConfigs.MIN_INSYNC_REPLICAS)
-                ? Integer.toString(TopicConfigs.defaultMinIsr(replicationFactor))
+                .map(setting -> TopicConfigCatalog.plain(config, setting.getValue()));
+        String builtIn = config.equals(TopicConfigCatalog.MIN_INSYNC_REPLICAS)
+                ? Integer.toString(TopicConfigCatalog.defaultMinIsr(replicationFactor))
                 : key(config).defaultValue();
         add(name, convert.apply(set.orElse(builtIn)), type, set.isPresent());
     }
 
-    private static ConfigKey key(String config) {
-        return Objects.requireNonNull(TopicConfigs.accepted().get(config));
+    private static TopicConfigKey key(String config) {
+        return Objects.requireNonNull(TopicConfigCatalog.accepted().get(config));
     }
 
     /** Rounds down; -1 still means no limit. */

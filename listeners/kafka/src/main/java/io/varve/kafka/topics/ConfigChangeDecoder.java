@@ -2,8 +2,8 @@
 package io.varve.kafka.topics;
 
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.ConfigKey;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.metadata.topic.TopicConfigKey;
 import io.varve.proto.v1.TopicConfigChange;
 import java.util.Collection;
 import java.util.HashSet;
@@ -28,9 +28,9 @@ final class ConfigChangeDecoder {
             ConfigDialect dialect, TopicImage topic, List<AlterConfigsRequestData.AlterableConfig> configs) {
         Map<String, String> set = new TreeMap<>();
         configs.forEach(config -> dialect.put(config.name(), config.value(), set));
-        List<String> unset = TopicConfigs.accepted().values().stream()
+        List<String> unset = TopicConfigCatalog.accepted().values().stream()
                 .filter(key -> !key.fixedAtCreation())
-                .map(ConfigKey::name)
+                .map(TopicConfigKey::name)
                 .filter(name -> topic.configs().containsKey(name) && !set.containsKey(name))
                 .toList();
         return change(topic, set, unset);
@@ -67,13 +67,13 @@ final class ConfigChangeDecoder {
 
     /** The list that results from appending or subtracting these items. */
     private static String list(TopicImage topic, String name, OpType operation, @Nullable String value) {
-        ConfigKey key = TopicConfigs.accepted().get(name);
+        TopicConfigKey key = TopicConfigCatalog.accepted().get(name);
         if (key == null || !key.isList() || value == null) {
             throw Errors.INVALID_CONFIG.exception(
                     "topic config " + name + " is no list: " + operation + " is not possible, SET is");
         }
-        Set<String> items = new LinkedHashSet<>(ConfigKey.items(TopicConfigs.value(topic, name)));
-        List<String> given = ConfigKey.items(TopicConfigs.plain(name, value));
+        Set<String> items = new LinkedHashSet<>(TopicConfigKey.items(TopicConfigCatalog.value(topic, name)));
+        List<String> given = TopicConfigKey.items(TopicConfigCatalog.plain(name, value));
         if (operation == OpType.APPEND) {
             items.addAll(given);
         } else {

@@ -2,9 +2,9 @@
 package io.varve.kafka.topics;
 
 import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.topic.ConfigKey;
 import io.varve.metadata.topic.KafkaConfigs;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.metadata.topic.TopicConfigKey;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -27,8 +27,8 @@ record ConfigDialect(int featureLevel) {
 
     /** The name under which the config is stored; empty if the cluster stores no such config. */
     Optional<String> storedName(String name) {
-        return Optional.of(name.equals(UNCLEAN_ELECTION) ? TopicConfigs.UNCLEAN_RECOVERY : name)
-                .filter(stored -> TopicConfigs.acceptedAt(featureLevel).containsKey(stored));
+        return Optional.of(name.equals(UNCLEAN_ELECTION) ? TopicConfigCatalog.UNCLEAN_RECOVERY : name)
+                .filter(stored -> TopicConfigCatalog.acceptedAt(featureLevel).containsKey(stored));
     }
 
     /** Adds the config under the name that is stored. Unknown names and wrong values are left for the controller to refuse. */
@@ -36,9 +36,9 @@ record ConfigDialect(int featureLevel) {
         if (value == null) {
             throw Errors.INVALID_CONFIG.exception("topic config " + name + " has no value");
         }
-        String plain = TopicConfigs.plain(name, value.strip());
+        String plain = TopicConfigCatalog.plain(name, value.strip());
         if (name.equals(UNCLEAN_ELECTION)) {
-            configs.put(TopicConfigs.UNCLEAN_RECOVERY, recovery(plain));
+            configs.put(TopicConfigCatalog.UNCLEAN_RECOVERY, recovery(plain));
         } else if (name.equals(TIMESTAMP_DIFFERENCE)) {
             requireUnlimited(plain);
         } else if (!isDefaultThatCannotBeStored(name, plain)) {
@@ -48,7 +48,7 @@ record ConfigDialect(int featureLevel) {
 
     /** Until an upgrade is finalized, Kafka's defaults are accepted and dropped, as the previous release does. */
     private boolean isDefaultThatCannotBeStored(String name, String value) {
-        ConfigKey key = KafkaConfigs.all().get(name);
+        TopicConfigKey key = KafkaConfigs.all().get(name);
         return featureLevel < FeatureRange.KAFKA_TOPICS
                 && key != null
                 && key.defaultValue().equals(value);
@@ -60,14 +60,14 @@ record ConfigDialect(int featureLevel) {
                     .formatted(
                             TIMESTAMP_DIFFERENCE,
                             difference,
-                            TopicConfigs.MESSAGE_TIMESTAMP_BEFORE_MAX_MS,
-                            TopicConfigs.MESSAGE_TIMESTAMP_AFTER_MAX_MS));
+                            TopicConfigCatalog.MESSAGE_TIMESTAMP_BEFORE_MAX_MS,
+                            TopicConfigCatalog.MESSAGE_TIMESTAMP_AFTER_MAX_MS));
         }
     }
 
     private static String recovery(String unclean) {
         return switch (unclean.toLowerCase(Locale.ROOT)) {
-            case "true" -> TopicConfigs.BALANCED;
+            case "true" -> TopicConfigCatalog.BALANCED;
             case "false" -> "manual";
             default ->
                 throw Errors.INVALID_CONFIG.exception(
@@ -75,8 +75,8 @@ record ConfigDialect(int featureLevel) {
         };
     }
 
-    /** Translates a value of {@link TopicConfigs#UNCLEAN_RECOVERY} to Kafka's boolean. */
+    /** Translates a value of {@link TopicConfigCatalog#UNCLEAN_RECOVERY} to Kafka's boolean. */
     static String unclean(String recovery) {
-        return Boolean.toString(recovery.equals(TopicConfigs.BALANCED));
+        return Boolean.toString(recovery.equals(TopicConfigCatalog.BALANCED));
     }
 }

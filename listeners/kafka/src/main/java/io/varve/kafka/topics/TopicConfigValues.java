@@ -2,10 +2,10 @@
 package io.varve.kafka.topics;
 
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.ConfigKey;
-import io.varve.metadata.topic.ConfigKey.OneOf;
-import io.varve.metadata.topic.ConfigKey.Ratio;
-import io.varve.metadata.topic.TopicConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.metadata.topic.TopicConfigKey;
+import io.varve.metadata.topic.TopicConfigKey.OneOf;
+import io.varve.metadata.topic.TopicConfigKey.Ratio;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -43,10 +43,10 @@ final class TopicConfigValues {
 
     static List<Value> of(TopicImage topic) {
         List<Value> values = new ArrayList<>();
-        TopicConfigs.accepted()
+        TopicConfigCatalog.accepted()
                 .values()
                 .forEach(key -> values.add(
-                        key.name().equals(TopicConfigs.UNCLEAN_RECOVERY)
+                        key.name().equals(TopicConfigCatalog.UNCLEAN_RECOVERY)
                                 ? uncleanElection(
                                         topic) // One name only, so that writing back what was read changes it once.
                                 : value(topic, key)));
@@ -61,11 +61,11 @@ final class TopicConfigValues {
         return values;
     }
 
-    private static Value value(TopicImage topic, ConfigKey key) {
+    private static Value value(TopicImage topic, TopicConfigKey key) {
         return new Value(
                 key.name(),
-                TopicConfigs.value(topic, key.name()),
-                TopicConfigs.defaultValue(topic, key.name()),
+                TopicConfigCatalog.value(topic, key.name()),
+                TopicConfigCatalog.defaultValue(topic, key.name()),
                 source(topic, key.name()),
                 type(key),
                 key.fixedAtCreation(),
@@ -73,22 +73,22 @@ final class TopicConfigValues {
     }
 
     private static Value uncleanElection(TopicImage topic) {
-        String ours = TopicConfigs.UNCLEAN_RECOVERY;
+        String ours = TopicConfigCatalog.UNCLEAN_RECOVERY;
         return new Value(
                 ConfigDialect.UNCLEAN_ELECTION,
-                ConfigDialect.unclean(TopicConfigs.value(topic, ours)),
-                ConfigDialect.unclean(TopicConfigs.defaultValue(topic, ours)),
+                ConfigDialect.unclean(TopicConfigCatalog.value(topic, ours)),
+                ConfigDialect.unclean(TopicConfigCatalog.defaultValue(topic, ours)),
                 source(topic, ours),
                 ConfigType.BOOLEAN,
                 false,
-                "Kafka's name for " + ours + ": false is manual, true is " + TopicConfigs.BALANCED + ".");
+                "Kafka's name for " + ours + ": false is manual, true is " + TopicConfigCatalog.BALANCED + ".");
     }
 
     private static ConfigSource source(TopicImage topic, String name) {
         return topic.configs().containsKey(name) ? ConfigSource.TOPIC_CONFIG : ConfigSource.DEFAULT_CONFIG;
     }
 
-    static ConfigType type(ConfigKey key) {
+    static ConfigType type(TopicConfigKey key) {
         if (key.isList()) {
             return ConfigType.LIST;
         }

@@ -10,7 +10,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * Bytes that a producer may hold. Those who wait are served in turn: a large record would else never find room among small
  * ones. <i>Thread-safe.</i>
  */
-final class MemoryBudget {
+final class ProducerBuffer {
     private final long totalBytes;
     private final AtomicLong usedBytes = new AtomicLong();
     private final ReentrantLock lock = new ReentrantLock();
@@ -18,7 +18,7 @@ final class MemoryBudget {
     private volatile int waiting; // written with the lock
     private boolean closed; // guarded by lock
 
-    MemoryBudget(long totalBytes) {
+    ProducerBuffer(long totalBytes) {
         this.totalBytes = totalBytes;
     }
 

@@ -3,24 +3,24 @@ package io.varve.benchmarks;
 
 import io.netty.buffer.ByteBuf;
 import io.varve.storage.Chunk;
+import io.varve.storage.LogException;
 import io.varve.storage.LogListener;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.StorageException;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /** Appends one batch again and again, in a row of buffers so that none is changed while it is written. Confined to one thread. */
-final class Appender implements LogListener {
+final class BenchmarkWriter implements LogListener {
     private final PartitionLog log;
     private final ByteBuf[] buffers;
     private int next;
     // volatile: written by an I/O thread
     private volatile long writtenEndOffset;
     private volatile long flushedEndOffset;
-    private volatile @Nullable StorageException failure;
+    private volatile @Nullable LogException failure;
     private volatile @Nullable Thread waiting;
 
-    Appender(PartitionLog log, int batchBytes, int inFlight) {
+    BenchmarkWriter(PartitionLog log, int batchBytes, int inFlight) {
         this.log = log;
         buffers = new ByteBuf[inFlight];
         for (int i = 0; i < inFlight; i++) {
@@ -52,7 +52,7 @@ final class Appender implements LogListener {
     private void await(long offset, boolean flushed) {
         waiting = Thread.currentThread();
         while ((flushed ? flushedEndOffset : writtenEndOffset) < offset) {
-            StorageException cause = failure;
+            LogException cause = failure;
             if (cause != null) {
                 throw new IllegalStateException(cause);
             }
@@ -69,7 +69,7 @@ final class Appender implements LogListener {
     }
 
     @Override
-    public void onFailure(StorageException cause, long newWrittenEndOffset, long newFlushedEndOffset) {
+    public void onFailure(LogException cause, long newWrittenEndOffset, long newFlushedEndOffset) {
         failure = cause;
         LockSupport.unpark(waiting);
     }

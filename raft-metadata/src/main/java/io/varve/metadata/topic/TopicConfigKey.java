@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * @param defaultValue what holds while nothing was set; empty where it depends on the topic
  * @param meaning one sentence, with the unit
  */
-public record ConfigKey(String name, Kind kind, String defaultValue, boolean fixedAtCreation, String meaning) {
+public record TopicConfigKey(String name, Kind kind, String defaultValue, boolean fixedAtCreation, String meaning) {
 
     private static final int QUOTED_MAX = 100;
 

@@ -3,10 +3,10 @@ package io.varve.metadata.topic;
 
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.ConfigKey.OneOf;
-import io.varve.metadata.topic.ConfigKey.Ratio;
-import io.varve.metadata.topic.ConfigKey.WholeNumber;
-import io.varve.metadata.topic.ConfigKey.WordList;
+import io.varve.metadata.topic.TopicConfigKey.OneOf;
+import io.varve.metadata.topic.TopicConfigKey.Ratio;
+import io.varve.metadata.topic.TopicConfigKey.WholeNumber;
+import io.varve.metadata.topic.TopicConfigKey.WordList;
 import io.varve.storage.Durability;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,7 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** The settings that a topic may have. Names and meanings are Kafka's wherever the thing is the same. */
-public final class TopicConfigs {
+public final class TopicConfigCatalog {
 
     public static final String CLEANUP_POLICY = "cleanup.policy";
     public static final String COMPRESSION_TYPE = "compression.type";
@@ -49,13 +49,13 @@ public final class TopicConfigs {
     private static final long HOUR_MILLIS = 60L * 60 * 1000;
     private static final long DAY_MILLIS = 24L * 60 * 60 * 1000;
     private static final long WEEK_MILLIS = 7L * 24 * 60 * 60 * 1000;
-    private static final SortedMap<String, ConfigKey> KEYS = keys();
-    private static final SortedMap<String, ConfigKey> ACCEPTED = withWhatKafkaAccepts();
+    private static final SortedMap<String, TopicConfigKey> KEYS = keys();
+    private static final SortedMap<String, TopicConfigKey> ACCEPTED = withWhatKafkaAccepts();
 
-    private TopicConfigs() {}
+    private TopicConfigCatalog() {}
 
-    private static SortedMap<String, ConfigKey> keys() {
-        var keys = new TreeMap<String, ConfigKey>();
+    private static SortedMap<String, TopicConfigKey> keys() {
+        var keys = new TreeMap<String, TopicConfigKey>();
         compactionKeys().forEach(key -> keys.put(key.name(), key));
         for (var key : List.of(
                 words(
@@ -112,7 +112,7 @@ public final class TopicConfigs {
     }
 
     /** Adds Kafka's other configs, and the values that Kafka allows beyond those of the earlier feature levels. */
-    private static SortedMap<String, ConfigKey> withWhatKafkaAccepts() {
+    private static SortedMap<String, TopicConfigKey> withWhatKafkaAccepts() {
         var keys = new TreeMap<>(KEYS);
         keys.putAll(KafkaConfigs.all());
         Map.of(
@@ -123,11 +123,11 @@ public final class TopicConfigs {
                         INDEX_INTERVAL_BYTES,
                         new WholeNumber(0, 1 << 30))
                 .forEach((name, kind) -> keys.computeIfPresent(
-                        name, (same, key) -> new ConfigKey(name, kind, key.defaultValue(), false, key.meaning())));
+                        name, (same, key) -> new TopicConfigKey(name, kind, key.defaultValue(), false, key.meaning())));
         return Collections.unmodifiableSortedMap(keys);
     }
 
-    private static List<ConfigKey> compactionKeys() {
+    private static List<TopicConfigKey> compactionKeys() {
         return List.of(
                 words(
                         CLEANUP_POLICY,
@@ -146,7 +146,7 @@ public final class TopicConfigs {
                         Long.MAX_VALUE,
                         Long.MAX_VALUE,
                         "Milliseconds after which records are compacted, however little there is to gain."),
-                new ConfigKey(
+                new TopicConfigKey(
                         MIN_CLEANABLE_DIRTY_RATIO,
                         new Ratio(),
                         "0.5",
@@ -160,32 +160,32 @@ public final class TopicConfigs {
                         "Milliseconds for which every record stays, also when a later one of its key is there."));
     }
 
-    private static ConfigKey words(String name, List<String> words, String meaning) {
-        return new ConfigKey(name, new OneOf(words), words.get(0), false, meaning);
+    private static TopicConfigKey words(String name, List<String> words, String meaning) {
+        return new TopicConfigKey(name, new OneOf(words), words.get(0), false, meaning);
     }
 
-    private static ConfigKey number(String name, long min, long max, long defaultValue, String meaning) {
-        return new ConfigKey(name, new WholeNumber(min, max), Long.toString(defaultValue), false, meaning);
+    private static TopicConfigKey number(String name, long min, long max, long defaultValue, String meaning) {
+        return new TopicConfigKey(name, new WholeNumber(min, max), Long.toString(defaultValue), false, meaning);
     }
 
-    private static ConfigKey durability() {
+    private static TopicConfigKey durability() {
         var words = List.of(Durability.FLUSHED.word(), Durability.WRITTEN.word());
         var meaning = "What an acknowledgement means: on disk, or in the page cache.";
-        return new ConfigKey(DURABILITY, new OneOf(words), words.get(0), true, meaning);
+        return new TopicConfigKey(DURABILITY, new OneOf(words), words.get(0), true, meaning);
     }
 
-    private static ConfigKey minInsyncReplicas() {
+    private static TopicConfigKey minInsyncReplicas() {
         var meaning = "Replicas that must have a record before acks=all answers; by default a majority.";
-        return new ConfigKey(MIN_INSYNC_REPLICAS, new WholeNumber(1, Short.MAX_VALUE), "", false, meaning);
+        return new TopicConfigKey(MIN_INSYNC_REPLICAS, new WholeNumber(1, Short.MAX_VALUE), "", false, meaning);
     }
 
     /** Varve's own configs, by name, with the values that every feature level accepts. */
-    public static SortedMap<String, ConfigKey> all() {
+    public static SortedMap<String, TopicConfigKey> all() {
         return KEYS;
     }
 
     /** The configs of the highest feature level, which include {@link KafkaConfigs}. */
-    public static SortedMap<String, ConfigKey> accepted() {
+    public static SortedMap<String, TopicConfigKey> accepted() {
         return ACCEPTED;
     }
 
@@ -193,12 +193,12 @@ public final class TopicConfigs {
      * The configs of a cluster at this feature level. Refusals become part of the metadata image, so those of a lower level must
      * keep the words of the earlier releases.
      */
-    public static SortedMap<String, ConfigKey> acceptedAt(int featureLevel) {
+    public static SortedMap<String, TopicConfigKey> acceptedAt(int featureLevel) {
         return featureLevel < FeatureRange.KAFKA_TOPICS ? KEYS : ACCEPTED;
     }
 
     /** The configs that describe a topic: all of Varve's own, and those of Kafka that the topic sets. */
-    public static List<ConfigKey> of(TopicImage topic) {
+    public static List<TopicConfigKey> of(TopicImage topic) {
         return ACCEPTED.values().stream()
                 .filter(key -> KEYS.containsKey(key.name()) || topic.configs().containsKey(key.name()))
                 .toList();

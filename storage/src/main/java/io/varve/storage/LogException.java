@@ -9,7 +9,7 @@ import java.io.IOException;
  *
  * <p><i>immutable</i>
  */
-public final class StorageException extends IOException {
+public final class LogException extends IOException {
     private static final long serialVersionUID = 1L;
 
     /** What went wrong, as far as a caller acts on it. */
@@ -34,12 +34,12 @@ public final class StorageException extends IOException {
 
     private final Kind kind;
 
-    public StorageException(Kind kind, String message) {
+    public LogException(Kind kind, String message) {
         super(message);
         this.kind = kind;
     }
 
-    public StorageException(Kind kind, String message, Throwable cause) {
+    public LogException(Kind kind, String message, Throwable cause) {
         super(message, cause);
         this.kind = kind;
     }
@@ -49,12 +49,12 @@ public final class StorageException extends IOException {
     }
 
     /** Wraps what the operating system said; {@code doing} is the first half of the sentence, as in "log a-0: write at 17". */
-    public static StorageException of(String doing, IOException cause) {
-        if (cause instanceof StorageException known) {
+    public static LogException of(String doing, IOException cause) {
+        if (cause instanceof LogException known) {
             return known;
         }
         String said = String.valueOf(cause.getMessage());
         Kind kind = FullDisk.isCauseOf(cause) ? Kind.DISK_FULL : Kind.IO;
-        return new StorageException(kind, doing + " failed: " + said, cause);
+        return new LogException(kind, doing + " failed: " + said, cause);
     }
 }
