@@ -103,18 +103,6 @@ public record LogSettings(
                 compaction);
     }
 
-    public LogSettings withMaxBatchBytes(int value) {
-        return new LogSettings(
-                durability,
-                segmentSizeBytes,
-                segmentAge,
-                indexIntervalBytes,
-                value,
-                retentionBytes,
-                retentionMillis,
-                compaction);
-    }
-
     public LogSettings withRetention(long bytes, long millis) {
         return new LogSettings(
                 durability, segmentSizeBytes, segmentAge, indexIntervalBytes, maxBatchBytes, bytes, millis, compaction);

@@ -10,6 +10,7 @@ import io.varve.metadata.Controller;
 import io.varve.metadata.image.MetadataImage;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -41,9 +42,10 @@ public record AdminContext(
         return local.whenApplied(image.get().index());
     }
 
-    /** Wraps an operation so that an event loop can submit it. */
-    <Q, A> Authorized<Q, A> onCallThread(Function<Q, CompletableFuture<A>> operation) {
-        return request -> Futures.withBrokerErrors(
-                CompletableFuture.completedFuture(request).thenComposeAsync(operation, calls));
+    /** Wraps an operation so that an event loop can submit it. It fails when the caller's time is up. */
+    <Q, A> Authorized<Q, A> onCallThread(Caller caller, Function<Q, CompletableFuture<A>> operation) {
+        return request -> Futures.withBrokerErrors(CompletableFuture.completedFuture(request)
+                .thenComposeAsync(operation, calls)
+                .orTimeout(caller.timeLeft().toNanos(), TimeUnit.NANOSECONDS));
     }
 }

@@ -93,12 +93,12 @@ public final class ClusterAdmin {
                 }
             }
         }
-        return new LogDirectory(context.local().report().getDisk(), replicas);
+        return new LogDirectory(context.local().disk(), replicas);
     }
 
     public Authorized<DescribeQuorumRequest, DescribeQuorumResponse> quorumDescription(Caller caller) {
         caller.authorize(DescribeQuorumRequest.getDefaultInstance());
-        return context.onCallThread(request -> context.nodes().quorum());
+        return context.onCallThread(caller, request -> context.nodes().quorum());
     }
 
     public CompletableFuture<RaiseFeatureLevelResponse> raiseFeatureLevel(

@@ -67,14 +67,16 @@ public final class ConfigAdmin {
 
     private Authorized<List<TopicConfigChange>, List<TopicConfigResult>> alteration(
             Caller caller, boolean validateOnly) {
-        return context.onCallThread(changes -> Futures.all(changes.stream()
-                .map(change -> TopicConfigChanges.alter(context, caller, change, validateOnly))
-                .toList()));
+        return context.onCallThread(
+                caller,
+                changes -> Futures.all(changes.stream()
+                        .map(change -> TopicConfigChanges.alter(context, caller, change, validateOnly))
+                        .toList()));
     }
 
     public Authorized<DescribeNodeConfigsRequest, DescribeNodeConfigsResponse> nodeSettings(Caller caller) {
         caller.authorize(DescribeNodeConfigsRequest.getDefaultInstance());
-        return context.onCallThread(request -> {
+        return context.onCallThread(caller, request -> {
             int node = AdminErrors.requireNode(context.image().get(), request.getNodeId(), "")
                     .id();
             return context.nodes()

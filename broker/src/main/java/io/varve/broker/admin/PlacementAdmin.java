@@ -52,7 +52,7 @@ public final class PlacementAdmin {
                 .setType(ElectionType.ELECTION_TYPE_PREFERRED)
                 .build();
         caller.authorize(preferred);
-        Authorized<List<PartitionElection>, List<ElectionResult>> elect = context.onCallThread(part -> {
+        Authorized<List<PartitionElection>, List<ElectionResult>> elect = context.onCallThread(caller, part -> {
             var request = preferred.toBuilder().addAllPartitions(part).build();
             return Elections.elect(
                             context.controllerFor(caller), context.image().get(), request)
@@ -70,8 +70,10 @@ public final class PlacementAdmin {
 
     public Authorized<AlterReassignmentsRequest, AlterReassignmentsResponse> reassignments(Caller caller) {
         caller.authorize(AlterReassignmentsRequest.getDefaultInstance());
-        return context.onCallThread(request -> Reassignments.alter(
-                context.controllerFor(caller), context.image().get(), request));
+        return context.onCallThread(
+                caller,
+                request -> Reassignments.alter(
+                        context.controllerFor(caller), context.image().get(), request));
     }
 
     public CompletableFuture<ListReassignmentsResponse> listReassignments(

@@ -60,6 +60,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** Manages users, ACLs, quotas and certificates. {@link AdminOperations} states the contract. */
 public final class SecurityAdmin {
@@ -288,7 +289,9 @@ public final class SecurityAdmin {
     /** The operation's result is the command that it has applied. */
     private <C extends OfSecurity> Authorized<C, C> changes(Caller caller, Operation operation) {
         caller.requireOnCluster(operation);
-        return context.onCallThread(command -> change(caller, command, command.toString(), command));
+        // No call thread is involved, so commands reach the controller in the order of their submission.
+        return command -> Futures.withBrokerErrors(change(caller, command, command.toString(), command)
+                .orTimeout(caller.timeLeft().toNanos(), TimeUnit.NANOSECONDS));
     }
 
     private <T> CompletableFuture<T> change(Caller caller, OfSecurity command, String auditText, T response) {

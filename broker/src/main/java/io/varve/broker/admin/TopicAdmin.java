@@ -83,7 +83,7 @@ public final class TopicAdmin {
     }
 
     Authorized<List<NewTopic>, List<CreateTopicResult>> creation(Caller caller, boolean validateOnly) {
-        return context.onCallThread(topics -> {
+        return context.onCallThread(caller, topics -> {
             MetadataImage image = context.image().get();
             List<NewTopicSpec> specs = topics.stream().map(this::spec).toList();
             List<NewTopicSpec> valid = specs.stream()
@@ -164,9 +164,12 @@ public final class TopicAdmin {
     }
 
     private Authorized<List<String>, List<DeleteTopicResult>> deletion(Caller caller) {
-        return context.onCallThread(names -> context.controllerFor(caller)
-                .deleteTopics(names)
-                .thenApply(results -> results.stream().map(TopicAdmin::deleted).toList()));
+        return context.onCallThread(
+                caller,
+                names -> context.controllerFor(caller)
+                        .deleteTopics(names)
+                        .thenApply(results ->
+                                results.stream().map(TopicAdmin::deleted).toList()));
     }
 
     private static DeleteTopicResult deleted(TopicResult result) {
@@ -193,10 +196,12 @@ public final class TopicAdmin {
 
     private Authorized<List<MorePartitions>, List<CreatePartitionsResult>> extension(
             Caller caller, boolean validateOnly) {
-        return context.onCallThread(topics -> Futures.all(topics.stream()
-                        .map(topic -> extend(caller, topic, validateOnly))
-                        .toList())
-                .thenCompose(results -> context.whenApplied().thenApply(applied -> results)));
+        return context.onCallThread(
+                caller,
+                topics -> Futures.all(topics.stream()
+                                .map(topic -> extend(caller, topic, validateOnly))
+                                .toList())
+                        .thenCompose(results -> context.whenApplied().thenApply(applied -> results)));
     }
 
     /** Never fails. */
@@ -236,8 +241,10 @@ public final class TopicAdmin {
 
     /** As in Kafka, this deletes only from partitions that this node leads, and refuses an offset above the high watermark. */
     public ItemBatch<RecordsToDelete, DeleteRecordsResult> deleteRecordsOfEach(Caller caller) {
-        Authorized<List<RecordsToDelete>, List<DeleteRecordsResult>> delete = context.onCallThread(items ->
-                Futures.all(items.stream().map(item -> deleteHere(caller, item)).toList()));
+        Authorized<List<RecordsToDelete>, List<DeleteRecordsResult>> delete = context.onCallThread(
+                caller,
+                items -> Futures.all(
+                        items.stream().map(item -> deleteHere(caller, item)).toList()));
         return new ItemBatch<>(caller, Operation.OPERATION_DELETE, delete, TopicAdmin::notDeleted);
     }
 

@@ -48,6 +48,7 @@ public final class Appender implements AutoCloseable {
     private final TopicResolver topics;
     private final RefusedBatches.@Nullable Path path;
     private final Runnable onRoom;
+    private final Executor codecs;
     private final MemoryBudget.Account account;
     private final AtomicInteger queuedForCodecs = new AtomicInteger();
     private @Nullable Executor codecsInOrder;
@@ -55,8 +56,12 @@ public final class Appender implements AutoCloseable {
     private volatile long pausedUntilNanos = System.nanoTime(); // volatile: set by the thread that responds
     private volatile boolean isTimerSet; // volatile: cleared by the timer
 
-    /** @param path null if another node counts the refusals */
-    Appender(DataPlane plane, Caller caller, RefusedBatches.@Nullable Path path, Runnable onRoom) {
+    /**
+     * @param path null if another node counts the refusals
+     * @param codecs runs recompressions
+     */
+    Appender(DataPlane plane, Caller caller, RefusedBatches.@Nullable Path path, Runnable onRoom, Executor codecs) {
+        this.codecs = codecs;
         this.plane = plane;
         this.topics = new TopicResolver(plane.lookup, Operation.OPERATION_WRITE, caller);
         this.path = path;
@@ -172,7 +177,16 @@ public final class Appender implements AutoCloseable {
         pending.chargedBytes += bytes;
     }
 
-    BrokerException overBudget() {
+    /** Charges a unary request, which has no stream that the node could stop reading. Returns the action that releases it. */
+    Runnable chargeOrRefuse(int bytes) {
+        if (plane.produceBudget.usedBytes() >= plane.produceBudget.limitBytes()) {
+            throw overBudget();
+        }
+        account.charge(bytes);
+        return () -> account.release(bytes);
+    }
+
+    private BrokerException overBudget() {
         return new BrokerException(
                 ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
                 "the node has " + plane.produceBudget.usedBytes()
@@ -235,8 +249,7 @@ public final class Appender implements AutoCloseable {
     private void submitAfterCodecs(
             ProduceBatch batch, @Nullable BatchCodec codec, AppendOptions options, PendingAppend pending) {
         if (codecsInOrder == null) {
-            codecsInOrder =
-                    MoreExecutors.newSequentialExecutor(plane.resources().codecs());
+            codecsInOrder = MoreExecutors.newSequentialExecutor(codecs);
         }
         queuedForCodecs.incrementAndGet();
         codecsInOrder.execute(() -> {

@@ -51,7 +51,7 @@ public final class DataPlane {
      * @param onRoom runs on any thread, some time after {@link Appender#roomBytes} returned 0; it must only enqueue
      */
     public Appender appender(Caller caller, RefusedBatches.Path path, Runnable onRoom) {
-        return new Appender(this, caller, path, onRoom);
+        return new Appender(this, caller, path, onRoom, resources.codecs());
     }
 
     /** Opens the read session of one connection, stream or unary call. */

@@ -63,7 +63,7 @@ public final class MemoryBudget {
     /**
      * @param waiting connections that wait for the budget
      * @param isExhausted whether connections have been waiting without a break for more than a second
-     * @param largest the clients that hold the most, in descending order
+     * @param largest the clients that hold the most, in descending order; empty unless the budget is exhausted
      */
     public record Usage(
             Kind kind, long usedBytes, long limitBytes, int waiting, boolean isExhausted, List<Holder> largest) {
@@ -86,6 +86,7 @@ public final class MemoryBudget {
     private final long softBytes;
     private final DataResources resources;
     private final Set<Account> accounts = new HashSet<>();
+    private final Set<Account> overShare = new HashSet<>(); // refused only because of the soft limit
     private final Set<Account> queue = new LinkedHashSet<>();
     private volatile long usedBytes; // volatile: written under the lock, read without it
     private long queuedSinceNanos;
@@ -112,9 +113,13 @@ public final class MemoryBudget {
         return limitBytes;
     }
 
-    /** A snapshot, which takes time in proportion to the number of connections. */
     public synchronized Usage usage() {
-        List<Holder> largest = accounts.stream()
+        boolean isExhausted = !queue.isEmpty() && System.nanoTime() - queuedSinceNanos >= EXHAUSTED_NANOS;
+        return new Usage(kind, usedBytes, limitBytes, queue.size(), isExhausted, isExhausted ? largest() : List.of());
+    }
+
+    private List<Holder> largest() {
+        return accounts.stream()
                 .filter(account -> account.heldBytes > 0)
                 .collect(Collectors.groupingBy(
                         account -> account.client.get().describe(),
@@ -125,8 +130,6 @@ public final class MemoryBudget {
                 .sorted(Comparator.comparingLong(Holder::bytes).reversed().thenComparing(Holder::client))
                 .limit(HOLDERS_NAMED)
                 .toList();
-        boolean isExhausted = !queue.isEmpty() && System.nanoTime() - queuedSinceNanos >= EXHAUSTED_NANOS;
-        return new Usage(kind, usedBytes, limitBytes, queue.size(), isExhausted, largest);
     }
 
     /** Whether the use is below the soft limit. */
@@ -224,6 +227,9 @@ public final class MemoryBudget {
                     return 0;
                 }
                 waitsForOwnBytes = allowed <= 0;
+                if (waitsForOwnBytes && heldBytes < maxBytes) {
+                    overShare.add(this);
+                }
                 leaveQueue();
                 return Math.max(0, allowed);
             }
@@ -241,11 +247,22 @@ public final class MemoryBudget {
                 charge(-bytes);
                 if (isClosed && heldBytes == 0) {
                     accounts.remove(this);
-                } else if (waitsForOwnBytes && !isClosed) {
-                    waitsForOwnBytes = false;
-                    wake.run();
+                }
+                wakeIfOverShare();
+                if (!overShare.isEmpty() && isPlentiful()) {
+                    List.copyOf(overShare).forEach(Account::wakeIfOverShare);
                 }
                 wakeFirst();
+            }
+        }
+
+        private void wakeIfOverShare() {
+            if (!overShare.isEmpty()) {
+                overShare.remove(this);
+            }
+            if (waitsForOwnBytes && !isClosed) {
+                waitsForOwnBytes = false;
+                wake.run();
             }
         }
 

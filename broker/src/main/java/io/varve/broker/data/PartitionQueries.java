@@ -113,11 +113,7 @@ public final class PartitionQueries {
 
     /** Fails as a whole if one of the topics is denied. All other errors are reported per query. */
     public CompletableFuture<ListOffsetsResponse> listOffsets(Caller caller, ListOffsetsRequest request) {
-        request.getQueriesList().stream()
-                .map(OffsetQuery::getTopic)
-                .filter(topic -> !topic.isEmpty())
-                .distinct()
-                .forEach(topic -> caller.require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, topic));
+        caller.authorize(request);
         return (request.getForward()
                         ? find(request.getQueriesList(), caller.timeLeft())
                         : local(request.getQueriesList()))

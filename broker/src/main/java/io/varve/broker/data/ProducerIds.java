@@ -42,10 +42,14 @@ public final class ProducerIds implements MetadataListener {
         this.retireIdsBelow = retireIdsBelow;
     }
 
-    /** @throws BrokerException if the caller may not write idempotently */
-    public CompletableFuture<Long> next(Caller caller) {
+    /**
+     * Authorizes the caller, and returns the source of ids.
+     *
+     * @throws BrokerException if the caller may not write idempotently
+     */
+    public Supplier<CompletableFuture<Long>> of(Caller caller) {
         caller.require(Operation.OPERATION_IDEMPOTENT_WRITE, Resource.RESOURCE_CLUSTER, AccessControl.CLUSTER);
-        return ids.get();
+        return ids;
     }
 
     /** Whether a topic of this name was deleted after the producer got its id. */

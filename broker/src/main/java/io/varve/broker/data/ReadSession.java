@@ -133,7 +133,7 @@ public final class ReadSession implements AutoCloseable {
         }
     }
 
-    /** The socket has taken this much of what was sent. */
+    /** The socket has taken this much of what was sent; 0 for a part of a buffer, which counts as progress. */
     public void flushed(long memoryBytes) {
         synchronized (budget) {
             if (!isClosed) {

@@ -60,7 +60,8 @@ public final class RecordAppends {
 
     private CompletableFuture<AppendResponse> append(
             Caller caller, AppendRequest request, RefusedBatches.@Nullable Path path) {
-        Appender appender = new Appender(plane, caller, path, () -> {});
+        // This is a call thread, so it recompresses by itself. A later call then cannot overtake one without acks.
+        Appender appender = new Appender(plane, caller, path, () -> {}, Runnable::run);
         try {
             TopicAccess topic = appender.topic(request.getTopic());
             int partition = check(caller, topic.image(), request);
@@ -133,6 +134,7 @@ public final class RecordAppends {
 
     private CompletableFuture<AppendResponse> remote(
             Appender appender, Caller caller, int leader, AppendRequest request) {
+        Runnable release = appender.chargeOrRefuse(request.getSerializedSize());
         int throttleMillis = caller.produced(request.getSerializedSize());
         var forwarded = ForwardAppendRequest.newBuilder().setRequest(request).build();
         return plane.peers
@@ -143,6 +145,7 @@ public final class RecordAppends {
                         caller.timeLeft(),
                         Outcome.OUTCOME_INDETERMINATE)
                 .whenComplete((response, failure) -> {
+                    release.run();
                     if (failure != null) {
                         appender.countRefusal(BrokerException.errorOf(failure));
                     }
@@ -155,9 +158,7 @@ public final class RecordAppends {
     private CompletableFuture<AppendResponse> local(
             Appender appender, Caller caller, TopicAccess topic, int number, AppendRequest request) {
         Partition partition = plane.lookup.partition(topic.image(), number);
-        if (plane.produceBudget.usedBytes() >= plane.produceBudget.limitBytes()) {
-            throw appender.overBudget();
-        }
+        appender.chargeOrRefuse(0); // The batch itself is charged when it is appended.
         ByteBuffer batch = encode(request, partition);
         ByteBuf bytes = plane.resources()
                 .allocator()

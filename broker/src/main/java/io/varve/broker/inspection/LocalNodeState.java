@@ -10,6 +10,7 @@ import io.varve.proto.v1.ConfigKey;
 import io.varve.proto.v1.ConfigValue;
 import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.NodeCertificate;
+import io.varve.proto.v1.NodeDisk;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -38,6 +39,9 @@ public interface LocalNodeState {
 
     /** The disk, the traffic and the problems of this node. */
     InspectDiskResponse report();
+
+    /** The disk alone, which is cheap enough for an event loop. */
+    NodeDisk disk();
 
     /** The settings that this node was started with. */
     List<ConfigValue> settings();

@@ -35,6 +35,7 @@ public final class Caller {
     private final String call;
     private final String clientId;
     private final long deadlineNanos;
+    private volatile boolean wasChecked; // volatile: a response may be sent on another thread
 
     Caller(@Nullable AccessControl control, Credential credential, Origin origin) {
         this.control = control;
@@ -147,6 +148,7 @@ public final class Caller {
 
     /** Whether the client has this permission. Denials and changes are audited. */
     public boolean may(Operation operation, Resource resource, String name) {
+        wasChecked = true;
         return control == null || control.passes(this, operation, resource, name);
     }
 
@@ -169,7 +171,13 @@ public final class Caller {
 
     /** Requires every permission that the request's {@code option (authorization)} declares: one denied name refuses the whole request. */
     public void authorize(Message request) {
+        wasChecked = true;
         RequestAuthorization.of(request.getDescriptorForType()).check(this, request);
+    }
+
+    /** Whether a permission was checked during this request. It exposes an operation that forgot to. */
+    public boolean wasChecked() {
+        return wasChecked;
     }
 
     /** As {@link #may}, for filtering a list: nothing is audited. */

@@ -34,6 +34,7 @@ import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.SetNodeDutyRequest;
 import io.varve.proto.v1.SetUserRequest;
 import io.varve.proto.v1.TopicConfigChange;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -64,6 +65,18 @@ class AdminOperationsTest {
                 .isInstanceOf(BrokerException.class)
                 .hasMessage("User:app may not create topic other");
         assertThat(node.commands).isEmpty();
+    }
+
+    @Test
+    void shouldFailAnOperationWhenItsCallersTimeIsUp() {
+        node.commandGate = new CompletableFuture<>();
+        var batch = admin.topics().createEach(app.during("CreateTopics", "", Duration.ofMillis(10)), false);
+        batch.forTopic("orders").accept(topic("orders"));
+
+        assertThat(batch.submit())
+                .failsWithin(Duration.ofSeconds(20))
+                .withThrowableThat()
+                .withMessageContaining("did not finish this in time");
     }
 
     @Test

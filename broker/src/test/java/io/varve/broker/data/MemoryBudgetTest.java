@@ -53,6 +53,16 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void shouldWakeAnAccountOverItsShareWhenOthersBringTheUseBelowTheSoftLimit() {
+        MemoryBudget.Account other = account("other", 70);
+        assertThat(account("stalled", 10).admit(MAX, 1)).isZero();
+
+        other.release(70);
+
+        assertThat(woken).containsExactly("stalled");
+    }
+
+    @Test
     void shouldServeWaitingAccountsInArrivalOrderAndLetNoNewcomerPass() {
         MemoryBudget.Account full = account("full", 100);
         MemoryBudget.Account first = account("first", 0);

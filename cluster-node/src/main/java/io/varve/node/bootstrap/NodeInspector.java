@@ -139,7 +139,7 @@ final class NodeInspector implements LocalNodeState {
 
     @Override
     public InspectDiskResponse report() {
-        var report = InspectDiskResponse.newBuilder().setDisk(describeDisk()).setTraffic(metrics.traffic());
+        var report = InspectDiskResponse.newBuilder().setDisk(disk()).setTraffic(metrics.traffic());
         health.warnings()
                 .forEach(warning -> NodeProblems.ofWarning(nodeId, warning.reason(), warning.message())
                         .ifPresent(report::addProblems));
@@ -158,7 +158,8 @@ final class NodeInspector implements LocalNodeState {
         return report.build();
     }
 
-    private NodeDisk describeDisk() {
+    @Override
+    public NodeDisk disk() {
         DiskWatch.Look look = disk.now();
         return NodeDisk.newBuilder()
                 .setDirectory(config.storage().directory().toString())

@@ -28,6 +28,7 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The peer services through which other nodes read this node's state, and forward their clients' group requests. */
@@ -38,20 +39,24 @@ public final class InspectionServices {
     /** @param calls runs the work, because the threads of the peer port must not wait */
     public static List<BindableService> of(LocalNodeState local, DenialLog denials, Executor calls) {
         return List.of(
-                new ServiceBinder(InspectionServiceGrpc.getServiceDescriptor(), calls)
+                // A report must not wait for the call threads: it matters most when they are busy.
+                new ServiceBinder(InspectionServiceGrpc.getServiceDescriptor(), Runnable::run)
                         .peer(
                                 InspectionServiceGrpc.getInspectQuorumMethod(),
                                 request -> CompletableFuture.completedFuture(local)
                                         .thenComposeAsync(LocalNodeState::quorum, calls)
-                                        .thenApply(quorum -> InspectQuorumResponse.newBuilder()
-                                                .setQuorum(quorum)
-                                                .build()))
+                                        .thenApplyAsync(
+                                                quorum -> InspectQuorumResponse.newBuilder()
+                                                        .setQuorum(quorum)
+                                                        .build(),
+                                                calls))
                         .peer(
                                 InspectionServiceGrpc.getInspectPartitionMethod(),
                                 request -> CompletableFuture.completedFuture(request.getTopicId())
                                         .thenComposeAsync(
                                                 id -> local.partition(Uuids.fromBytes(id), request.getPartition()),
-                                                calls))
+                                                calls)
+                                        .thenApplyAsync(Function.identity(), calls))
                         .peer(
                                 InspectionServiceGrpc.getInspectDiskMethod(),
                                 request -> CompletableFuture.completedFuture(local.report())),

@@ -24,11 +24,9 @@ public final class BudgetMetrics implements MultiCollector {
         List<Usage> all = budgets.stream().map(MemoryBudget::usage).toList();
         GaugeSnapshot.Builder holders =
                 named("holder_bytes", "bytes of the three largest holders, only while the budget is exhausted");
-        all.stream()
-                .filter(Usage::isExhausted)
-                .forEach(usage -> usage.largest()
-                        .forEach(holder -> holders.dataPoint(
-                                point(labels(usage).add("client", holder.client()), holder.bytes()))));
+        all.forEach(usage -> usage.largest()
+                .forEach(holder ->
+                        holders.dataPoint(point(labels(usage).add("client", holder.client()), holder.bytes()))));
         return new MetricSnapshots(
                 gauge("used_bytes", "direct memory that is charged to the budget", all, Usage::usedBytes),
                 gauge("limit_bytes", "size of the budget", all, Usage::limitBytes),

@@ -5,6 +5,8 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelProgressiveFuture;
+import io.netty.channel.ChannelProgressiveFutureListener;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -79,14 +82,27 @@ public final class FrameConnection {
         channel.write(bytes, channel.voidPromise());
     }
 
-    /** The same, and runs {@code onTaken} on the event loop when the socket has taken the buffer or was closed. */
-    public void write(ByteBuf bytes, Runnable onTaken) {
-        var unused = channel.write(bytes).addListener(written -> {
-            onTaken.run();
-            if (!written.isSuccess()) {
-                close();
-            }
-        });
+    /**
+     * The same for a large buffer.
+     *
+     * @param onProgress runs on the event loop whenever the socket takes a part, and with true when it has all or was closed
+     */
+    public void write(ByteBuf bytes, Consumer<Boolean> onProgress) {
+        var unused = channel.write(
+                bytes, channel.newProgressivePromise().addListener(new ChannelProgressiveFutureListener() {
+                    @Override
+                    public void operationProgressed(ChannelProgressiveFuture written, long progress, long total) {
+                        onProgress.accept(false);
+                    }
+
+                    @Override
+                    public void operationComplete(ChannelProgressiveFuture written) {
+                        onProgress.accept(true);
+                        if (!written.isSuccess()) {
+                            close();
+                        }
+                    }
+                }));
     }
 
     public void flush() {

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.CompositeByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.varve.transport.FrameHandler.Admission;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
     private long countedBytes; // this connection's part of partialBytes
     private long frames;
     private boolean isPaused;
+    private boolean isInputEnded;
     private boolean isDraining;
     private boolean isTimed;
     private boolean isRefused;
@@ -67,6 +69,15 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
         drain(ctx);
     }
 
+    /** Frames that wait are still handled after the client has closed its side: a producer without acks relies on that. */
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event instanceof ChannelInputShutdownEvent) {
+            isInputEnded = true;
+            drain(ctx);
+        }
+    }
+
     private void drain(ChannelHandlerContext ctx) {
         if (isDraining) {
             return; // The handler resumed from within a frame, and the loop below asks it again.
@@ -82,9 +93,16 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
         } finally {
             isDraining = false;
         }
+        ByteBuf rest = input.peek();
+        if (rest != null && rest.readableBytes() < rest.capacity() / 2) { // A few bytes must not pin a whole buffer.
+            input.addFirst(ctx.alloc().directBuffer(rest.readableBytes()).writeBytes(input.remove()));
+            rest.release();
+        }
         count();
         if (isRefused) {
             discard();
+        } else if (isInputEnded && !isPaused) {
+            var unused = ctx.close();
         } else if (ctx.channel().config().isAutoRead() == isPaused) {
             ctx.channel().config().setAutoRead(!isPaused);
         }
@@ -195,7 +213,7 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
         return whole.addComponent(true, last);
     }
 
-    /** Updates this connection's part of the bytes that wait, and refuses it if it grew past the limit of all connections. */
+    /** Updates this connection's part of the bytes that wait, and refuses it if it grew past the limit of all connections. Small requests always pass. */
     private void count() {
         long held = admission == Admission.READ_CHARGED ? 0 : piecesBytes;
         for (ByteBuf bytes : input) {
@@ -205,7 +223,7 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
             long total = partialBytes.addAndGet(held - countedBytes);
             boolean hasGrown = held > countedBytes;
             countedBytes = held;
-            if (hasGrown && total > limits.partialBytesMax()) {
+            if (hasGrown && held > SMALL_PIECE && total > limits.partialBytesMax()) {
                 refuse("half-received frames take " + total + " bytes, the limit is " + limits.partialBytesMax());
             }
         }

@@ -29,10 +29,13 @@ import org.slf4j.LoggerFactory;
  * Bounds what the gRPC connections of clients hold on a node, where gRPC offers no means for it.
  *
  * <p>A stream that the node does not read still receives up to its flow-control window. When all streams together have more than {@link
- * #UNREAD_BYTES_MAX} of such data, the connections that have some are not read until their streams catch up. <i>Thread-safe.</i>
+ * #UNREAD_BYTES_MAX} of such data, the connections that have much of it are not read until their streams catch up. <i>Thread-safe.</i>
  */
 public final class GrpcConnections extends ServerTransportFilter {
-    static final long UNREAD_BYTES_MAX = 16 << 20;
+    static final long UNREAD_BYTES_MAX = 32 << 20;
+
+    /** A connection with less is never paused, because a pause also stops its other calls. */
+    private static final long CONNECTION_BYTES_FREE = 128 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(GrpcConnections.class);
     private static final Attributes.Key<Channel> CHANNEL = Attributes.Key.create("varve-channel");
@@ -99,7 +102,8 @@ public final class GrpcConnections extends ServerTransportFilter {
             if (foundBytes == 0 && countedBytes == 0) {
                 return;
             }
-            boolean isPaused = unreadBytes.addAndGet(foundBytes - countedBytes) > UNREAD_BYTES_MAX && foundBytes > 0;
+            boolean isPaused = unreadBytes.addAndGet(foundBytes - countedBytes) > UNREAD_BYTES_MAX
+                    && foundBytes > CONNECTION_BYTES_FREE;
             countedBytes = foundBytes;
             ctx.channel().config().setAutoRead(!isPaused);
             if (countedBytes > 0 && !isTimed) {

@@ -8,6 +8,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall.Listener;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.varve.broker.security.Caller;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
@@ -24,16 +25,16 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
     private final ObservedCall<Q, A> observed;
     private final boolean needsPermission;
-    private final CallContext context;
+    private final Caller caller;
     private final LongAdder unchecked;
     private boolean closed; // guarded by this
     private volatile boolean aborted;
 
-    AuthenticatedCall(ObservedCall<Q, A> observed, Scope scope, CallContext context, LongAdder unchecked) {
+    AuthenticatedCall(ObservedCall<Q, A> observed, Scope scope, Caller caller, LongAdder unchecked) {
         super(observed);
         this.observed = observed;
-        this.needsPermission = scope == Scope.SCOPE_UNSPECIFIED || scope == Scope.SCOPE_EACH;
-        this.context = context;
+        this.needsPermission = scope == Scope.SCOPE_UNSPECIFIED; // With SCOPE_EACH there may be no item to check.
+        this.caller = caller;
         this.unchecked = unchecked;
     }
 
@@ -41,13 +42,12 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     Runnable watch() {
         return getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY
                 ? () -> {}
-                : context.peek()
-                        .watch(why -> abort(ErrorReasons.toStatus(ErrorReasons.error(
-                                ErrorReason.ERROR_REASON_LOGIN_EXPIRED,
-                                why,
-                                "log in again",
-                                Outcome.OUTCOME_INDETERMINATE,
-                                Map.of()))));
+                : caller.watch(why -> abort(ErrorReasons.toStatus(ErrorReasons.error(
+                        ErrorReason.ERROR_REASON_LOGIN_EXPIRED,
+                        why,
+                        "log in again",
+                        Outcome.OUTCOME_INDETERMINATE,
+                        Map.of()))));
     }
 
     private synchronized void abort(StatusRuntimeException why) {
@@ -66,10 +66,10 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
     @Override
     public synchronized void sendMessage(A message) {
-        if (!closed && needsPermission && !context.isTaken()) {
+        if (!closed && needsPermission && !caller.wasChecked()) {
             unchecked.increment();
             abort(Replies.status(new IllegalStateException(
-                    getMethodDescriptor().getFullMethodName() + " answers without a look at who asks")));
+                    getMethodDescriptor().getFullMethodName() + " responds without having checked a permission")));
         }
         if (!closed) {
             super.sendMessage(message);

@@ -3,34 +3,16 @@ package io.varve.grpc.call;
 
 import io.grpc.Context;
 import io.varve.broker.security.Caller;
+import java.util.Objects;
 
-/** Carries the {@link Caller} from the interceptor to the service that handles the call. <i>Thread-safe.</i> */
+/** Carries the {@link Caller} from the interceptor to the service that handles the call. */
 public final class CallContext {
-    static final Context.Key<CallContext> KEY = Context.key("varve-caller");
+    static final Context.Key<Caller> KEY = Context.key("varve-caller");
 
-    private final Caller caller;
-    private volatile boolean isTaken; // volatile: a service may respond on another thread
-
-    CallContext(Caller caller) {
-        this.caller = caller;
-    }
+    private CallContext() {}
 
     /** Returns the client of the call that this thread is handling. */
     public static Caller caller() {
-        CallContext context = KEY.get();
-        if (context == null) {
-            throw new IllegalStateException("this thread handles no call that came through the interceptor");
-        }
-        context.isTaken = true;
-        return context.caller;
-    }
-
-    /** Whether the service asked for the caller. */
-    boolean isTaken() {
-        return isTaken;
-    }
-
-    Caller peek() {
-        return caller;
+        return Objects.requireNonNull(KEY.get(), "this thread handles no call that came through the interceptor");
     }
 }

@@ -146,9 +146,8 @@ public final class CallInterceptor implements ServerInterceptor {
             Replies.close(call, Replies.status(refusal));
             return new Listener<>() {};
         }
-        CallContext request = new CallContext(caller);
         AuthenticatedCall<ReqT, RespT> admitted =
-                new AuthenticatedCall<>(new ObservedCall<>(call, observer), scope, request, unchecked);
+                new AuthenticatedCall<>(new ObservedCall<>(call, observer), scope, caller, unchecked);
         // The context ends with the call, however that ends.
         Runnable unwatch = admitted.watch();
         context.addListener(
@@ -158,7 +157,7 @@ public final class CallInterceptor implements ServerInterceptor {
                 },
                 Runnable::run);
         return admitted.guarding(
-                Contexts.interceptCall(context.withValue(CallContext.KEY, request), admitted, headers, next));
+                Contexts.interceptCall(context.withValue(CallContext.KEY, caller), admitted, headers, next));
     }
 
     private Origin origin(ServerCall<?, ?> call) {

@@ -65,10 +65,6 @@ public final class StreamMailbox<T> {
         return items.poll();
     }
 
-    public boolean isEmpty() {
-        return items.isEmpty();
-    }
-
     /** Runs {@code task} on the event loop after a while. */
     public void schedule(Runnable task, long nanos) {
         try {

@@ -52,7 +52,8 @@ public final class DataServices implements AutoCloseable {
                         unary(
                                 ProduceServiceGrpc.getInitProducerMethod(),
                                 (caller, request) -> plane.producerIds()
-                                        .next(caller)
+                                        .of(caller)
+                                        .get()
                                         .thenApply(id -> InitProducerResponse.newBuilder()
                                                 .setProducerId(id)
                                                 .build()))),

@@ -22,10 +22,12 @@ import io.varve.replication.ReadRequest;
 import io.varve.transport.BulkMethods;
 import io.varve.transport.GrpcConnections;
 import io.varve.transport.SubscribeBatches;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -50,10 +52,17 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
     record Outgoing(
             Subscription subscription,
             @Nullable Delivery delivery,
-            @Nullable Error error) {}
+            @Nullable Error error) {
+        void release() {
+            if (delivery != null) {
+                delivery.batches().release();
+            }
+        }
+    }
 
     private final ReadSession reads;
     private final Map<Integer, Subscription> subscriptions = new HashMap<>();
+    private final Queue<Outgoing> unsent = new ArrayDeque<>(); // taken from the mailbox
     private int owedRequests = REQUESTS_AHEAD;
     private long unflushedBytes;
     private boolean isThrottled;
@@ -138,6 +147,12 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
         Subscription subscription = subscriptions.remove(id);
         if (subscription != null) { // Otherwise it has ended by itself, and the client was told.
             subscription.handle.close();
+            if (subscription.unsentItems > 0) {
+                unsent.stream()
+                        .filter(item -> item.subscription() == subscription)
+                        .forEach(Outgoing::release);
+                unsent.removeIf(item -> item.subscription() == subscription);
+            }
         }
     }
 
@@ -161,20 +176,25 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
 
     @Override
     void drain() {
-        while (!mailbox.isEmpty() && (isEnded || (isWritable() && !isThrottled()))) {
-            Outgoing next = Objects.requireNonNull(mailbox.poll());
+        for (Outgoing item = mailbox.poll(); item != null; item = mailbox.poll()) {
+            if (subscriptions.get(item.subscription().id) == item.subscription()) {
+                item.subscription().unsentItems++;
+                unsent.add(item);
+            } else {
+                item.release();
+            }
+        }
+        while (!unsent.isEmpty() && isWritable() && !isThrottled()) {
+            Outgoing next = unsent.remove();
+            next.subscription().unsentItems--;
             try {
-                if (subscriptions.get(next.subscription().id) == next.subscription()) {
-                    send(next.subscription(), next);
-                }
+                send(next.subscription(), next);
             } finally {
-                if (next.delivery() != null) {
-                    next.delivery().batches().release();
-                }
+                next.release();
             }
         }
         requestMore();
-        if (mailbox.isEmpty()) {
+        if (unsent.isEmpty()) {
             finishIfHalfClosed();
         }
     }
@@ -256,6 +276,7 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
         private final int id;
         private final UUID topicId;
         private final ReadHandle handle;
+        private int unsentItems;
 
         Subscription(AddPartition wanted) {
             this.id = wanted.getSubscription();

@@ -151,11 +151,12 @@ class ControlServicesTest {
     }
 
     @Test
-    void shouldCountAndAbortAHandlerThatRespondsWithoutAskingForTheCaller() {
+    void shouldCountAndAbortAHandlerThatRespondsWithoutCheckingAPermission() {
         var careless = new ServiceBinder(QuorumServiceGrpc.getServiceDescriptor(), Runnable::run)
-                .peer(
+                .async(
                         QuorumServiceGrpc.getChangeVotersMethod(),
-                        request -> CompletableFuture.completedFuture(ChangeVotersResponse.getDefaultInstance()));
+                        (caller, request) ->
+                                CompletableFuture.completedFuture(ChangeVotersResponse.getDefaultInstance()));
 
         TestCall<?, ?> call =
                 start(careless.bindService().getMethods().iterator().next(), ChangeVotersRequest.getDefaultInstance());

@@ -31,6 +31,7 @@ final class FetchPosition implements ReadHandle.Listener {
     private long nextOffset; // of what is sent next
     private int readyBytes;
     private boolean hasAnswered; // A reader always delivers something promptly.
+    private boolean isRequested;
     private boolean isClosed;
     private @Nullable Error error;
     private long highWatermark = -1;
@@ -73,6 +74,9 @@ final class FetchPosition implements ReadHandle.Listener {
             } else {
                 ready.add(delivery);
                 readyBytes += delivery.sizeBytes();
+                if (!isRequested) {
+                    handle.demand(false);
+                }
             }
             onNews.run();
         });
@@ -133,13 +137,17 @@ final class FetchPosition implements ReadHandle.Listener {
         }
         readyBytes -= bytes;
         handle.addCredit(bytes);
-        return new StoredRecords(batches, bytes, connection.reads()::flushed);
+        return new StoredRecords(batches, bytes);
     }
 
-    /** A request names this partition, or has been answered. */
-    void demand(boolean isWaiting, long nowNanos) {
+    /**
+     * A request names this partition, or is about to be answered. If the response will have none of the records that exist, the reader stays
+     * demanded until it delivers. It would otherwise lose its turn at every timeout, and never get one with fetches that do not wait.
+     */
+    void requested(boolean isOpen, long nowNanos) {
         requestedNanos = nowNanos;
-        handle.demand(isWaiting);
+        isRequested = isOpen;
+        handle.demand(error == null && (isOpen || (ready.isEmpty() && highWatermark() > nextOffset)));
     }
 
     long requestedNanos() {

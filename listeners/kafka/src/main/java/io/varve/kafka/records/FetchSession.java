@@ -128,7 +128,7 @@ final class FetchSession implements KafkaConnection.State {
             }
             positions.put(key, position);
         }
-        position.demand(true, requestNanos);
+        position.requested(true, requestNanos);
         return new Item(topic.id(), wanted, position, Errors.NONE);
     }
 
@@ -207,7 +207,7 @@ final class FetchSession implements KafkaConnection.State {
                 if (item.position == null) {
                     continue;
                 }
-                item.position.demand(false, now);
+                item.position.requested(false, now);
                 StoredRecords records = item.position.take(Math.min(left, item.wanted.partitionMaxBytes()), isEmpty);
                 if (records != null) {
                     data.setRecords(records);

@@ -19,6 +19,7 @@ public final class InitProducerId implements Handler<InitProducerIdRequestData> 
 
     @Override
     public void handle(Call call, InitProducerIdRequestData request) {
+        var next = ids.of(call.caller());
         if (request.transactionalId() != null) {
             throw Errors.INVALID_REQUEST.exception("there are no transactions here: leave out transactional.id");
         }
@@ -27,7 +28,7 @@ public final class InitProducerId implements Handler<InitProducerIdRequestData> 
             throw Errors.INVALID_REQUEST.exception("producer id " + request.producerId() + ", epoch "
                     + request.producerEpoch() + ": either both are set or both are -1");
         }
-        call.answer(ids.next(call.caller())
+        call.answer(next.get()
                 .handle((id, failure) -> failure == null
                         ? new InitProducerIdResponseData().setProducerId(id).setProducerEpoch((short) 0)
                         : new InitProducerIdResponseData()

@@ -4,7 +4,6 @@ package io.varve.kafka.wire;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.security.Caller;
 import io.varve.transport.FrameConnection;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
@@ -24,7 +23,6 @@ public final class Call {
     private final AbstractRequest request;
     private final FrameReadable frame;
     private final int correlationId;
-    private final String clientId;
     private final Caller permissions;
     private boolean isRawToken;
     private boolean done; // confined to the event loop, as all below
@@ -35,7 +33,6 @@ public final class Call {
         this.request = request;
         this.frame = frame;
         this.correlationId = correlationId;
-        this.clientId = clientId;
         this.permissions = connection.login().permissions().during(request.apiKey().name, clientId, TIMEOUT);
     }
 
@@ -61,14 +58,6 @@ public final class Call {
     /** What the client may do. Any thread. */
     public Caller caller() {
         return permissions;
-    }
-
-    public String clientId() {
-        return clientId;
-    }
-
-    public InetAddress host() {
-        return connection.host();
     }
 
     /** The next batch of the request, borrowed until the handler returns. */
@@ -121,7 +110,8 @@ public final class Call {
         }
         return answer == null
                 ? 0
-                : FrameWritable.write(to, correlationId, key().responseHeaderVersion(version()), answer, version());
+                : FrameWritable.write(
+                        connection, correlationId, key().responseHeaderVersion(version()), answer, version());
     }
 
     /** A raw token has no error code: the client learns of a failure when the connection closes. */

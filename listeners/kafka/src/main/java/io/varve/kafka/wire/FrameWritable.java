@@ -4,13 +4,13 @@ package io.varve.kafka.wire;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
-import io.varve.transport.FrameConnection;
+import io.varve.broker.data.ReadSession;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.function.LongConsumer;
+import java.util.Set;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageSizeAccumulator;
@@ -22,9 +22,12 @@ import org.apache.kafka.common.record.internal.BaseRecords;
 final class FrameWritable implements Writable {
     private static final int LENGTH_BYTES = 4;
 
+    /** A larger response is charged to the read budget like records. */
+    private static final int UNCHARGED_BYTES_MAX = 32 << 10;
+
     private final ByteBuf bytes;
     private final List<ByteBuf> parts = new ArrayList<>(1);
-    private final Map<ByteBuf, LongConsumer> flushListeners = new IdentityHashMap<>(0);
+    private final Set<ByteBuf> deliveries = Collections.newSetFromMap(new IdentityHashMap<>(0)); // among the parts
     private int cut; // up to where `bytes` is in `parts`
 
     private FrameWritable(ByteBufAllocator allocator, int size) {
@@ -32,13 +35,13 @@ final class FrameWritable implements Writable {
     }
 
     /** Writes a whole answer, and does not flush. Takes over the batches in it, and returns their bytes. */
-    static int write(FrameConnection to, int correlationId, short headerVersion, ApiMessage answer, short version) {
+    static int write(KafkaConnection to, int correlationId, short headerVersion, ApiMessage answer, short version) {
         ResponseHeaderData header = new ResponseHeaderData().setCorrelationId(correlationId);
         ObjectSerializationCache cache = new ObjectSerializationCache();
         MessageSizeAccumulator size = new MessageSizeAccumulator();
         header.addSize(size, cache, headerVersion);
         answer.addSize(size, cache, version);
-        FrameWritable out = new FrameWritable(to.allocator(), LENGTH_BYTES + size.sizeExcludingZeroCopy());
+        FrameWritable out = new FrameWritable(to.network().allocator(), LENGTH_BYTES + size.sizeExcludingZeroCopy());
         try {
             out.writeInt(size.totalSize());
             header.write(out, cache, headerVersion);
@@ -54,14 +57,18 @@ final class FrameWritable implements Writable {
         return size.totalSize() - size.sizeExcludingZeroCopy();
     }
 
-    private void send(FrameConnection to, ByteBuf part) {
-        LongConsumer onFlushed = flushListeners.get(part);
-        if (onFlushed == null) {
-            to.write(part);
-        } else {
-            int memoryBytes = part.capacity();
-            to.write(part, () -> onFlushed.accept(memoryBytes));
+    private void send(KafkaConnection to, ByteBuf part) {
+        int memoryBytes = part.capacity();
+        boolean isCharged = deliveries.contains(part);
+        if (!isCharged && memoryBytes <= UNCHARGED_BYTES_MAX) {
+            to.network().write(part);
+            return;
         }
+        ReadSession reads = to.reads();
+        if (!isCharged) {
+            reads.sending(memoryBytes);
+        }
+        to.network().write(part, isComplete -> reads.flushed(isComplete ? memoryBytes : 0));
     }
 
     private void cut() {
@@ -76,7 +83,7 @@ final class FrameWritable implements Writable {
         if (records instanceof StoredRecords stored) {
             cut();
             parts.addAll(stored.batches());
-            stored.batches().forEach(batch -> flushListeners.put(batch, stored.onFlushed()));
+            deliveries.addAll(stored.batches());
         } else {
             Writable.super.writeRecords(records);
         }

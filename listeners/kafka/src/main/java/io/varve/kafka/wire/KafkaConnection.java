@@ -13,12 +13,12 @@ import io.varve.broker.security.Authentication;
 import io.varve.transport.FrameConnection;
 import io.varve.transport.FrameHandler;
 import io.varve.transport.FrameHandler.Admission;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.Objects;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -63,6 +63,7 @@ public final class KafkaConnection implements FrameHandler {
     private @Nullable Appender appender;
     private @Nullable ReadSession reads;
     private @Nullable State state;
+    private Future<?> idleCheck;
     private long lastNanos = System.nanoTime();
     private boolean isReserved; // The frame that is being read is charged to the produce budget.
     private long reservedNanos;
@@ -83,7 +84,7 @@ public final class KafkaConnection implements FrameHandler {
         this.data = data;
         this.traffic = traffic;
         this.login = new Login(policy, authentication, connection);
-        connection.schedule(this::closeIfIdle, IDLE_MILLIS);
+        this.idleCheck = connection.schedule(this::closeIfIdle, IDLE_MILLIS);
     }
 
     /** Adds the requests by which clients say who they are. */
@@ -117,10 +118,6 @@ public final class KafkaConnection implements FrameHandler {
 
     Login login() {
         return login;
-    }
-
-    InetAddress host() {
-        return connection.remoteAddress();
     }
 
     public Appender appender() {
@@ -308,7 +305,7 @@ public final class KafkaConnection implements FrameHandler {
     /** The one question that a client of any age may ask: what it is told is enough to ask again. */
     private void refuseVersion(int correlationId) {
         ApiVersionsResponseData answer = ApiVersions.answer(apis).setErrorCode(Errors.UNSUPPORTED_VERSION.code());
-        FrameWritable.write(connection, correlationId, (short) 0, answer, (short) 0);
+        FrameWritable.write(this, correlationId, (short) 0, answer, (short) 0);
         connection.flush();
     }
 
@@ -356,20 +353,18 @@ public final class KafkaConnection implements FrameHandler {
     }
 
     private void closeIfIdle() {
-        if (isClosed) {
-            return;
-        }
         long idleMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastNanos);
         if (calls.isEmpty() && idleMillis >= IDLE_MILLIS) {
             connection.close();
         } else {
-            connection.schedule(this::closeIfIdle, Math.max(1, IDLE_MILLIS - idleMillis));
+            idleCheck = connection.schedule(this::closeIfIdle, Math.max(IDLE_MILLIS / 10, IDLE_MILLIS - idleMillis));
         }
     }
 
     @Override
     public void onClosed() {
         isClosed = true;
+        idleCheck.cancel(false);
         login.close();
         calls.forEach(call -> traffic.ended(method(call.key()), "CANCELLED"));
         calls.clear();

@@ -3,7 +3,6 @@ package io.varve.kafka.wire;
 
 import io.netty.buffer.ByteBuf;
 import java.util.List;
-import java.util.function.LongConsumer;
 import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.RecordsSend;
 
@@ -11,9 +10,8 @@ import org.apache.kafka.common.record.internal.RecordsSend;
  * Batches as they are stored, to be sent without a copy.
  *
  * @param batches owned by the code that writes them into a response
- * @param onFlushed receives the memory of each buffer that the socket has taken
  */
-public record StoredRecords(List<ByteBuf> batches, int sizeInBytes, LongConsumer onFlushed) implements BaseRecords {
+public record StoredRecords(List<ByteBuf> batches, int sizeInBytes) implements BaseRecords {
     @Override
     public RecordsSend<? extends BaseRecords> toSend() {
         throw new UnsupportedOperationException("Kafka's own network code is not used here");

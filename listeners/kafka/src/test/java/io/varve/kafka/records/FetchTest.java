@@ -7,9 +7,11 @@ import static io.varve.kafka.fixture.RecordRequests.fetched;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.broker.data.ReadSession;
 import io.varve.broker.fixture.SoleNode;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
+import io.varve.broker.security.Caller;
 import io.varve.kafka.fixture.TestConnection;
 import io.varve.kafka.fixture.TestDataListener;
 import java.io.IOException;
@@ -224,6 +226,26 @@ class FetchTest {
 
         await().until(() -> !offsets(ask(other)).isEmpty());
         await().until(() -> node.readBudget().usedBytes() == 0);
+    }
+
+    @Test
+    void shouldServeFetchesThatDoNotWaitWhileNothingMayBeReadAhead() throws IOException {
+        setup.tailBytes = 0;
+        start();
+        node.fill(0, 3, 1_000);
+        try (ReadSession other = node.plane.reads(Caller.cluster(), (why, othersWait) -> {})) {
+            other.sending(setup.readBudgetBytes / 2);
+
+            assertThat(offsets(ask(fetch(NAME, 0).setMaxBytes(1)))).containsExactly(0L);
+            await().during(Duration.ofMillis(50)).until(() -> node.timedReads.get() == 1);
+            node.cold.pause();
+            assertThat(offsets(ask(fetch(NAME, 1).setMaxWaitMs(0)))).isEmpty();
+
+            node.cold.resume();
+
+            await().until(() -> node.timedReads.get() == 2);
+            await().until(() -> offsets(ask(fetch(NAME, 1).setMaxWaitMs(0))).contains(1L));
+        }
     }
 
     @Test

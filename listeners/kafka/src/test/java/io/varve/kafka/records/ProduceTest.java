@@ -106,6 +106,21 @@ class ProduceTest {
     }
 
     @Test
+    void shouldAppendWhatAProducerWithoutAcksSentBeforeItClosed() throws IOException {
+        start();
+        node.disk.pause();
+        for (int i = 0; i < 200; i++) {
+            client.send(VERSION, VERSION, sized(10).setAcks((short) 0));
+        }
+        client.close();
+        await().during(Duration.ofMillis(100)).until(() -> node.produceBudget().usedBytes() > 0);
+
+        node.disk.resume();
+
+        await().until(() -> node.partition(0).highWatermark() == 200);
+    }
+
+    @Test
     void shouldStopOnlyProducersWhileTheBudgetIsFull() throws IOException {
         setup.produceBudgetBytes = 100_000;
         start();
