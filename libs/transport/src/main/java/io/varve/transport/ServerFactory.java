@@ -26,12 +26,15 @@ import org.jspecify.annotations.Nullable;
 public final class ServerFactory {
     private static final int RESET_WINDOW_SECONDS = 60;
 
+    private static final long INCOMPLETE_BYTES_MAX = 64 << 20;
+
     /** Of connections without any call. They come back by themselves; what must not live for ever is what is forgotten. */
     private static final long MAX_IDLE_MINUTES = 30;
 
     private final EventLoops loops;
     private final ServerSettings settings;
     private final Executor executor;
+    private final InboundLimits inbound;
     private final GrpcConnections connections = new GrpcConnections();
 
     /** @param executor for the methods that may block; it is not shut down here */
@@ -39,6 +42,7 @@ public final class ServerFactory {
         this.loops = loops;
         this.settings = settings;
         this.executor = executor;
+        this.inbound = new InboundLimits(Math.max(INCOMPLETE_BYTES_MAX, 2L * settings.maxInboundMessageBytes()));
         ConnectionLog.takeOver();
     }
 
@@ -51,7 +55,7 @@ public final class ServerFactory {
     public Server create(ListenerSocket socket, List<ServerServiceDefinition> services) {
         ServerCertificate certificate = socket.certificate();
         NettyServerBuilder builder = builder(socket.address())
-                .addStreamTracerFactory(new StrangersCalls())
+                .addStreamTracerFactory(inbound)
                 .addTransportFilter(connections)
                 .channelFactory(loops.serverSockets(socket.limit(), accepted -> {
                     connections.watch(accepted);
