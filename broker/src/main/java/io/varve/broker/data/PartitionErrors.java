@@ -17,7 +17,7 @@ final class PartitionErrors {
     private static final Map<RejectReason, ErrorReason> REASONS = reasons();
     private static final Map<RejectReason, String> HINTS = hints();
 
-    /** In an error's metadata: of the record that the batch was refused for. */
+    /** In an error's metadata: the timestamp for which the batch was refused. */
     static final String TIMESTAMP = "timestampMs";
 
     private PartitionErrors() {}
@@ -47,7 +47,7 @@ final class PartitionErrors {
         return error(reason, message, Outcome.OUTCOME_NOT_APPLIED);
     }
 
-    /** Records that were read are gone; reading may go on at {@code endOffset}. */
+    /** Records that the client has read are gone. It may continue at {@code endOffset}. */
     static Error truncated(long endOffset, String message) {
         return refused(RejectReason.LOG_TRUNCATED, message).toBuilder()
                 .putMetadata(ReadHandle.END_OFFSET, Long.toString(endOffset))
@@ -58,7 +58,7 @@ final class PartitionErrors {
         return ErrorReasons.error(reason(reason), message, HINTS.getOrDefault(reason, ""), outcome, Map.of());
     }
 
-    /** For a batch that is not what a producer may send. */
+    /** For an invalid batch. */
     static Error of(BatchCheck.Kind kind, String detail, String partition) {
         String message = "partition " + partition + ": " + detail;
         return switch (kind) {

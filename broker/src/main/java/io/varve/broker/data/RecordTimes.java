@@ -14,13 +14,13 @@ import io.varve.replication.RejectReason;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
-/** When a record was made, from the header of its batch: nothing is decompressed for it. */
+/** Finds a record's timestamp in the header of its batch, without decompressing it. */
 final class RecordTimes {
     private static final int ONE_BATCH = 1; // the first one comes whole, whatever its size
 
     private RecordTimes() {}
 
-    /** Of the first record from this offset on; without a time if there is none yet. */
+    /** Returns the first record from this offset on, or the offset without a timestamp if there is none yet. */
     static CompletableFuture<OffsetAnswer> of(Partition partition, long offset) {
         CompletableFuture<OffsetAnswer> answer = new CompletableFuture<>();
         CompletableFuture<PartitionReader> reader = new CompletableFuture<>();

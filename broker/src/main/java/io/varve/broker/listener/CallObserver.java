@@ -2,12 +2,12 @@
 package io.varve.broker.listener;
 
 /**
- * Hears of every call, on the thread that handles it: count and return. Payload bytes are those of record batches; 0
- * for other messages. <i>Thread-safe.</i>
+ * Counts the calls of every listener. It is called on the thread that handles the call, and must not block. Payload bytes are those of
+ * record batches, and 0 for other messages. <i>Thread-safe.</i>
  */
 public interface CallObserver {
 
-    /** Hears nothing. */
+    /** Counts nothing. */
     CallObserver NONE = new CallObserver() {};
 
     default void started(String method) {}

@@ -15,10 +15,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** What the cluster's rules come to on this node, as far as it has heard of them. <i>Thread-safe.</i> */
+/** Evaluates the ACLs and quotas of this node's newest metadata. <i>Thread-safe.</i> */
 public final class AccessControl {
 
-    /** What Kafka calls the cluster in its rules. */
+    /** The name of the cluster resource in Kafka's ACLs. */
     public static final String CLUSTER = "kafka-cluster";
 
     private static final Set<Operation> CHANGES = EnumSet.of(
@@ -27,7 +27,7 @@ public final class AccessControl {
             Operation.OPERATION_ALTER,
             Operation.OPERATION_ALTER_CONFIGS);
 
-    /** An operator's changes that need no more than a reader's right. */
+    /** These calls are audited as changes, although they need only the permission to read. */
     private static final Set<String> CHANGING_CALLS = Set.of("ResetOffsets", "RemoveMembers");
 
     private final Supplier<MetadataImage> image;
@@ -37,10 +37,10 @@ public final class AccessControl {
     private final RateLimiter producers = new RateLimiter(System::nanoTime);
     private final RateLimiter consumers = new RateLimiter(System::nanoTime);
     private final DenialLog refusals;
-    // Volatile: whoever finds it older than the image makes it anew; two who do so make equal ones.
+    // Volatile: a thread that finds it outdated rebuilds it, and concurrent rebuilds are equal.
     private volatile AccessRules rules = new AccessRules(SecurityImage.EMPTY);
 
-    /** @param firstMode what counts until the cluster has a mode */
+    /** @param firstMode applies until the cluster has set a mode */
     public AccessControl(Supplier<MetadataImage> image, AccessMode firstMode, AuditLog audit) {
         this.image = image;
         this.firstMode = firstMode;
@@ -77,7 +77,7 @@ public final class AccessControl {
         return consumers.charge(principal, quota(principal).consume(), bytes);
     }
 
-    /** The same object as long as nothing has changed. */
+    /** Returns the same object until the ACLs change. */
     public AccessRules rules() {
         SecurityImage now = image.get().security();
         AccessRules known = rules;
@@ -92,7 +92,7 @@ public final class AccessControl {
         return refusals;
     }
 
-    /** Whether it passes; it is noted if a rule would be missing, or if it is a change. */
+    /** Whether the request may proceed. A missing permission and every change are audited. */
     boolean passes(Caller by, Operation operation, Resource resource, String name) {
         AccessRules now = rules();
         AccessMode mode = mode(now);
@@ -112,7 +112,7 @@ public final class AccessControl {
         return isAllowed || mode == AccessMode.OBSERVE;
     }
 
-    /** Whether anybody would notice that something is left out of an answer. */
+    /** Whether a list may include the resource. Only enforced ACLs filter it. */
     boolean sees(Asker who, Operation operation, Resource resource, String name) {
         AccessRules now = rules();
         return mode(now) != AccessMode.ENFORCE || isAllowed(now, who, operation, resource, name);
@@ -121,7 +121,7 @@ public final class AccessControl {
     private static boolean isAllowed(
             AccessRules rules, Asker who, Operation operation, Resource resource, String name) {
         return rules.decide(who, operation, resource, name).isAllowed()
-                // Who may make any topic may make this one; who may write to one may do it in order and once.
+                // As in Kafka, CREATE on the cluster covers every topic, and WRITE on any topic allows idempotence.
                 || (operation == Operation.OPERATION_CREATE
                         && resource == Resource.RESOURCE_TOPIC
                         && rules.decide(who, operation, Resource.RESOURCE_CLUSTER, CLUSTER)

@@ -4,5 +4,5 @@ package io.varve.broker.security;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 
-/** What somebody wants to do to which thing. <i>Immutable.</i> */
+/** An operation on a resource. <i>Immutable.</i> */
 record AccessRequest(Operation operation, Resource resource, String name) {}

@@ -13,7 +13,7 @@ public final class AclText {
 
     private AclText() {}
 
-    /** Of a name that anybody can send, as much as is kept. */
+    /** Truncates a name that an unauthenticated client may have sent. */
     static String shortened(String name) {
         return name.length() > LONGEST_NAME ? name.substring(0, LONGEST_NAME) + "..." : name;
     }

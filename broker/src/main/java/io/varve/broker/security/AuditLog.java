@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who changed what, who was refused and who could not log in: one line of JSON each, under a name of its own, so that it can go
- * elsewhere than the log. <i>Thread-safe.</i>
+ * Writes changes, denials and failed logins as JSON lines. It has a logger of its own, so that its lines can be routed
+ * separately. <i>Thread-safe.</i>
  */
 public final class AuditLog {
 
-    /** Of the lines in the log. */
+    /** The name of the logger. */
     public static final String NAME = "varve.audit";
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -30,24 +30,24 @@ public final class AuditLog {
         this.lines = logger::info;
     }
 
-    /** @param lines gets each */
+    /** @param lines receives each line */
     public AuditLog(Consumer<String> lines) {
         this.lines = lines;
     }
 
-    /** Users, rules, quotas or certificates have changed. */
+    /** Users, ACLs, quotas or certificates have changed. */
     public void changed(Caller by, String what) {
         Map<String, Object> line = line("change", by);
         line.put("what", what);
         write(line);
     }
 
-    /** Somebody was let through to change something; whether that succeeds is not known yet. */
+    /** A change was authorized. It may still fail. */
     void allowed(Caller by, AccessRequest question, Optional<AccessRule> rule) {
         write(line("allowed", by, question, rule));
     }
 
-    /** @param isEnforced else it passed, and would have been refused */
+    /** @param isEnforced false if the request proceeded because ACLs are only observed */
     void refused(Caller by, AccessRequest question, Optional<AccessRule> rule, long count, boolean isEnforced) {
         Map<String, Object> line = line(isEnforced ? "refused" : "would-refuse", by, question, rule);
         line.put("count", count);

@@ -11,14 +11,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who somebody is, and what that rests on. <i>Immutable.</i>
+ * A principal, and the password or certificate that authenticated it. <i>Immutable.</i>
  *
- * @param user as they were when their password was checked; null if none was
- * @param chain the certificates that they were believed by; empty for none
+ * @param user the user at the time of the password check; null without one
+ * @param chain the client's certificates; empty without any
  */
 record Credential(String principal, @Nullable UserImage user, List<X509Certificate> chain) {
 
-    /** One that nothing voids. */
+    /** A credential that cannot be revoked. */
     static Credential of(String principal) {
         return new Credential(principal, null, List.of());
     }
@@ -36,7 +36,7 @@ record Credential(String principal, @Nullable UserImage user, List<X509Certifica
         return user == null && chain.isEmpty();
     }
 
-    /** Why it counts no more; empty if it does. */
+    /** Returns why the credential is no longer valid; empty if it is. */
     String whyVoid(SecurityImage image, long nowMillis) {
         if (user != null && image.user(user.name()).map(UserImage::index).orElse(-1L) != user.index()) {
             return "the user " + user.name() + " was changed or deleted";

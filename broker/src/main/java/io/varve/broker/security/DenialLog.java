@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** What was refused, or would have been: each question once, with its count. <i>Thread-safe.</i> */
+/** Counts the recent denials by principal and request, including those that were only observed. <i>Thread-safe.</i> */
 public final class DenialLog {
 
     private static final int MOST = 1_000;

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** What callers have open on this node: there is a limit, and streams end with what they began with. <i>Thread-safe.</i> */
+/** Limits the open calls of each principal, and ends streams whose credential is no longer valid. <i>Thread-safe.</i> */
 public final class OpenCalls {
 
     static final int MOST = 5_000;
@@ -30,7 +30,7 @@ public final class OpenCalls {
     }
 
     /**
-     * Returns what is to be run, once, at the end of the call. Those without a name are many, and are not counted as one.
+     * Returns the action to run once when the call ends. Anonymous clients are not counted, because they share one principal.
      *
      * @throws BrokerException past the limit
      */
@@ -61,7 +61,7 @@ public final class OpenCalls {
         return () -> watched.remove(key);
     }
 
-    /** After a change of users, and as time passes. */
+    /** Call it after users have changed, and periodically for certificates that expire. */
     public void endWhatIsVoid() {
         watched.forEach(this::endIfVoid);
     }

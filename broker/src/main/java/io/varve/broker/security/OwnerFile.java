@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A way in for whoever can read the data directory, and so all records anyway: how to reach this node on its own machine, and
- * a word that it believes until it ends. The first administrator is made by it, and whoever locked themselves out comes back.
+ * A login for a local user who can read the data directory, and therefore all records anyway. The file has the node's local address and a
+ * token that is valid until the process ends. Operators use it to create the first administrator, and after locking themselves out.
  */
 public final class OwnerFile {
 
@@ -27,16 +27,16 @@ public final class OwnerFile {
         this.token = token;
     }
 
-    /** With a word that nobody knows yet. */
+    /** Creates a new random token. */
     public static OwnerFile draw() {
         return new OwnerFile(HexFormat.of().formatHex(Secrets.draw().bytes()));
     }
 
     /**
-     * Replaces that of the process before.
+     * Replaces the file of the previous process.
      *
      * @param address of a listener that speaks gRPC, as this machine reaches it
-     * @param authorities whose signature its certificate has; null for a listener without TLS
+     * @param authorities the CAs of its certificate; null for a listener without TLS
      */
     public void write(Path directory, String address, @Nullable Path authorities) throws IOException {
         Path next = directory.resolve(NAME + ".new");

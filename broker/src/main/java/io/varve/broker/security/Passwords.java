@@ -24,9 +24,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Checks names and passwords. That takes milliseconds of a core by design, so it is done by two threads, whoever else works
- * here goes on, and a right password is known again for a while, by a code that only this process can make. Names that there
- * are not cost as much as others. <i>Thread-safe.</i>
+ * Checks passwords. A check takes milliseconds by design, so two threads of its own run it, and a correct password is cached briefly under
+ * a MAC that only this process can compute. An unknown user costs the same time as a known one. <i>Thread-safe.</i>
  */
 public final class Passwords implements AutoCloseable {
 
@@ -52,7 +51,7 @@ public final class Passwords implements AutoCloseable {
 
     private record Failures(int count, long sinceNanos) {}
 
-    /** @param nanos a clock that only goes on */
+    /** @param nanos a monotonic clock */
     public Passwords(Supplier<SecurityImage> image, AuditLog audit, LongSupplier nanos) {
         this.image = image;
         this.audit = audit;
@@ -69,7 +68,7 @@ public final class Passwords implements AutoCloseable {
         };
     }
 
-    /** The user if this password was right lately, and has not been changed since. */
+    /** Returns the user if this password was verified recently, and has not changed since. */
     private Optional<UserImage> known(String name, String password) {
         Hidden code = code(name, password);
         Known found;
@@ -82,7 +81,7 @@ public final class Passwords implements AutoCloseable {
                         found != null && user.equals(found.user()) && found.untilNanos() - nanos.getAsLong() > 0);
     }
 
-    /** The user if it is right. Completes on any thread, with {@link RejectedExecutionException} while too many ask. */
+    /** Returns the user if the password is correct. Completes on any thread, with {@link RejectedExecutionException} under overload. */
     CompletableFuture<Optional<UserImage>> check(String name, String password, Origin from) {
         Optional<UserImage> lately = known(name, password);
         if (lately.isPresent()) {
@@ -118,7 +117,7 @@ public final class Passwords implements AutoCloseable {
         return new Asker(Asker.USER + AclText.shortened(name), from.host());
     }
 
-    /** Right answers wait as long as wrong ones, or the wait would be the answer. */
+    /** Completes when the login throttle allows a response. Successes wait too, or the delay would reveal the result. */
     synchronized CompletableFuture<Void> turn(String name, Origin from) {
         Failures lately = failures.get(asker(name, from));
         return lately != null
@@ -144,7 +143,7 @@ public final class Passwords implements AutoCloseable {
         return Optional.of(user);
     }
 
-    /** By which this name is asked for its password where the node has the choice. */
+    /** The mechanism that the node chooses for this user. */
     ScramMechanism strongest(String name) {
         return image.get()
                 .user(name)
@@ -169,7 +168,7 @@ public final class Passwords implements AutoCloseable {
                         0));
     }
 
-    /** What is kept of a new password. */
+    /** Derives what is stored of a new password. */
     public static List<Verifier> verifiers(String password) {
         return Arrays.stream(ScramMechanism.values())
                 .map(mechanism -> verifier(mechanism, password, Secrets.draw(), PasswordKeys.ITERATIONS))

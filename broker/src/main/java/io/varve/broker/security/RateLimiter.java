@@ -7,15 +7,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps principals to a rate of bytes. Nothing is refused, since a batch has arrived when it is counted: whoever is ahead waits until
- * that is paid for. <i>Thread-safe.</i>
+ * Limits each principal to a rate of bytes. A batch has already arrived when it is counted, so nothing is refused: a principal that exceeds
+ * its rate waits until the debt is paid. <i>Thread-safe.</i>
  */
 final class RateLimiter {
 
-    /** What was not used is saved for so long. */
+    /** Unused quota accumulates for this long. */
     private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Then it is asked again: the quota may have been raised. */
+    /** A client asks again after this time, because its quota may have been raised. */
     private static final long LONGEST_WAIT_MILLIS = 10_000;
 
     private final LongSupplier nanos;
@@ -30,7 +30,7 @@ final class RateLimiter {
     /**
      * Returns the milliseconds to wait.
      *
-     * @param rate bytes a second, 0 for no limit; another one than before forgives the debt
+     * @param rate bytes per second, 0 for no limit; a changed rate cancels the debt
      */
     int charge(String principal, long rate, long bytes) {
         if (rate == 0) {

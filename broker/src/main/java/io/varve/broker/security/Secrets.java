@@ -5,7 +5,7 @@ import io.varve.metadata.access.Hidden;
 import io.varve.transport.PasswordKeys;
 import java.security.SecureRandom;
 
-/** Bytes that nobody can guess. <i>Thread-safe.</i> */
+/** Random secrets and MACs. <i>Thread-safe.</i> */
 public final class Secrets {
 
     private static final int BYTES = 32;
@@ -20,7 +20,7 @@ public final class Secrets {
         return Hidden.of(random);
     }
 
-    /** The same for the same text, as long as this process lives. */
+    /** A MAC under a key that lasts as long as this process. */
     static Hidden code(String text) {
         return code(OF_THIS_PROCESS, text);
     }

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/** What those bring along who have logged in at this node. Only hashes of them are kept. <i>Thread-safe.</i> */
+/** The tokens that this node has issued after a login. Only their hashes are stored. <i>Thread-safe.</i> */
 final class Tokens {
 
     static final Duration LIFETIME = Duration.ofHours(1);

@@ -42,7 +42,7 @@ final class DataPlanes {
                 metrics.times(),
                 new RefusedBatchMetrics(metrics.registry()));
         metrics.collect(new BudgetMetrics(plane.budgets()));
-        base.peers().listener().add(new ForwardGrpcService(plane));
+        base.peers().listener().add(ForwardGrpcService.of(plane));
         return plane;
     }
 }

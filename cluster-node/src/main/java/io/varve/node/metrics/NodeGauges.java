@@ -90,7 +90,7 @@ public final class NodeGauges {
         count(
                 registry,
                 "varve.unchecked.calls",
-                "calls that were ended for answering without a look at the caller's rights: a defect",
+                "gRPC calls that were aborted because they responded without a permission check: a defect",
                 registry,
                 any -> uncheckedCalls.getAsLong());
         count(

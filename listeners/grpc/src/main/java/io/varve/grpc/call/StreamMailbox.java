@@ -24,7 +24,7 @@ public final class StreamMailbox<T> {
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final Runnable handler;
 
-    /** To be called on the thread of the new call: its event loop is the stream's, if it is one. */
+    /** Call it on the thread of the new call. If that is an event loop, it becomes the stream's. */
     public StreamMailbox(ScheduledExecutorService fallback, Runnable handler) {
         EventExecutor current = ThreadExecutorMap.currentExecutor();
         this.loop = current != null ? current : fallback instanceof EventExecutorGroup group ? group.next() : fallback;
@@ -42,7 +42,7 @@ public final class StreamMailbox<T> {
             try {
                 loop.execute(this::run);
             } catch (RejectedExecutionException e) {
-                run(); // the loops are shut down, nobody else runs here: what is left is accounted for and dropped
+                run(); // The loops have shut down, so this thread releases what is left.
             }
         }
     }

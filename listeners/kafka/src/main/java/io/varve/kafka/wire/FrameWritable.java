@@ -2,10 +2,7 @@
 package io.varve.kafka.wire;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.Unpooled;
 import io.varve.broker.data.ReadSession;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -13,13 +10,13 @@ import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.MessageSizeAccumulator;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
-import org.apache.kafka.common.protocol.Writable;
 import org.apache.kafka.common.record.internal.BaseRecords;
 
-/** An answer as Kafka's generated classes write it. Stored batches go out by reference, between what is written around them. */
-final class FrameWritable implements Writable {
+/** The buffer into which Kafka's generated classes write a response. Stored batches are sent by reference, between its parts. */
+final class FrameWritable extends ByteBufferAccessor {
     private static final int LENGTH_BYTES = 4;
 
     /** A larger response is charged to the read budget like records. */
@@ -30,18 +27,20 @@ final class FrameWritable implements Writable {
     private final Set<ByteBuf> deliveries = Collections.newSetFromMap(new IdentityHashMap<>(0)); // among the parts
     private int cut; // up to where `bytes` is in `parts`
 
-    private FrameWritable(ByteBufAllocator allocator, int size) {
-        this.bytes = allocator.directBuffer(size);
+    private FrameWritable(ByteBuf bytes) {
+        super(bytes.nioBuffer(0, bytes.capacity()));
+        this.bytes = bytes;
     }
 
-    /** Writes a whole answer, and does not flush. Takes over the batches in it, and returns their bytes. */
+    /** Writes a whole response without flushing. Takes over the batches in it, and returns their size. */
     static int write(KafkaConnection to, int correlationId, short headerVersion, ApiMessage answer, short version) {
         ResponseHeaderData header = new ResponseHeaderData().setCorrelationId(correlationId);
         ObjectSerializationCache cache = new ObjectSerializationCache();
         MessageSizeAccumulator size = new MessageSizeAccumulator();
         header.addSize(size, cache, headerVersion);
         answer.addSize(size, cache, version);
-        FrameWritable out = new FrameWritable(to.network().allocator(), LENGTH_BYTES + size.sizeExcludingZeroCopy());
+        int capacity = LENGTH_BYTES + size.sizeExcludingZeroCopy();
+        FrameWritable out = new FrameWritable(to.network().allocator().directBuffer(capacity, capacity));
         try {
             out.writeInt(size.totalSize());
             header.write(out, cache, headerVersion);
@@ -72,6 +71,7 @@ final class FrameWritable implements Writable {
     }
 
     private void cut() {
+        bytes.writerIndex(buffer().position());
         if (bytes.writerIndex() > cut) {
             parts.add(bytes.retainedSlice(cut, bytes.writerIndex() - cut));
             cut = bytes.writerIndex();
@@ -85,67 +85,7 @@ final class FrameWritable implements Writable {
             parts.addAll(stored.batches());
             deliveries.addAll(stored.batches());
         } else {
-            Writable.super.writeRecords(records);
+            super.writeRecords(records);
         }
-    }
-
-    @Override
-    public void writeByte(byte value) {
-        bytes.writeByte(value);
-    }
-
-    @Override
-    public void writeShort(short value) {
-        bytes.writeShort(value);
-    }
-
-    @Override
-    public void writeInt(int value) {
-        bytes.writeInt(value);
-    }
-
-    @Override
-    public void writeLong(long value) {
-        bytes.writeLong(value);
-    }
-
-    @Override
-    public void writeDouble(double value) {
-        bytes.writeDouble(value);
-    }
-
-    @Override
-    public void writeByteArray(byte[] value) {
-        bytes.writeBytes(value);
-    }
-
-    @Override
-    public void writeByteBuffer(ByteBuffer value) {
-        bytes.writeBytes(Unpooled.wrappedBuffer(value)); // leaves the position where it is
-    }
-
-    @Override
-    public void writeUnsignedVarint(int value) {
-        int rest = value;
-        while ((rest & ~0x7f) != 0) {
-            bytes.writeByte(rest & 0x7f | 0x80);
-            rest >>>= 7;
-        }
-        bytes.writeByte(rest);
-    }
-
-    @Override
-    public void writeVarint(int value) {
-        writeUnsignedVarint(value << 1 ^ value >> 31);
-    }
-
-    @Override
-    public void writeVarlong(long value) {
-        long rest = value << 1 ^ value >> 63;
-        while ((rest & ~0x7fL) != 0) {
-            bytes.writeByte((int) (rest & 0x7f | 0x80));
-            rest >>>= 7;
-        }
-        bytes.writeByte((int) rest);
     }
 }
