@@ -296,9 +296,8 @@ public final class SecurityAdmin {
 
     private <T> CompletableFuture<T> change(Caller caller, OfSecurity command, String auditText, T response) {
         return Futures.withBrokerErrors(context.controllerFor(caller).change(command))
-                .thenApply(done -> {
-                    access.audit().changed(caller, auditText);
-                    return response;
-                });
+                .thenRun(() -> access.audit().changed(caller, auditText))
+                .thenApply(
+                        audited -> response); // A timeout completes only this stage, so a late change is still audited.
     }
 }

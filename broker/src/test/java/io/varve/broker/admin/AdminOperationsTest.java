@@ -10,6 +10,8 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.access.AccessRule;
+import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.internal.v1.ReadRefusalsResponse;
@@ -77,6 +79,21 @@ class AdminOperationsTest {
                 .failsWithin(Duration.ofSeconds(20))
                 .withThrowableThat()
                 .withMessageContaining("did not finish this in time");
+    }
+
+    @Test
+    void shouldAuditASecurityChangeThatIsAppliedAfterItsCallersTimeWasUp() {
+        node.commandGate = new CompletableFuture<>();
+        var acl = new AccessRule(
+                "User:app", "*", Resource.RESOURCE_TOPIC, "orders", false, Operation.OPERATION_READ, true);
+        var change = admin.security()
+                .aclChanges(Caller.cluster().during("CreateAcls", "", Duration.ZERO))
+                .submit(new CommandBody.ChangeRules(List.of(acl), List.of()));
+        assertThat(change).failsWithin(Duration.ofSeconds(20));
+
+        node.commandGate.complete(null);
+
+        assertThat(node.security.audit).anyMatch(line -> line.contains("\"event\":\"change\""));
     }
 
     @Test

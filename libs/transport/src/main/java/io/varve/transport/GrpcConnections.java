@@ -38,7 +38,7 @@ public final class GrpcConnections extends ServerTransportFilter {
     private static final long CONNECTION_BYTES_FREE = 128 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(GrpcConnections.class);
-    private static final Attributes.Key<Channel> CHANNEL = Attributes.Key.create("varve-channel");
+    static final Attributes.Key<Channel> CHANNEL = Attributes.Key.create("varve-channel");
     private static final long PAUSED_CHECK_MILLIS = 10;
     private static final long CHECK_MILLIS = 100;
 
@@ -49,7 +49,11 @@ public final class GrpcConnections extends ServerTransportFilter {
 
     /** Closes the connection of a call. Ending the call alone would not free what waits for the client to read it. */
     public static void close(ServerCall<?, ?> call, String why) {
-        Channel channel = call.getAttributes().get(CHANNEL);
+        close(call.getAttributes(), why);
+    }
+
+    static void close(Attributes call, String why) {
+        Channel channel = call.get(CHANNEL);
         if (channel != null && channel.isOpen()) {
             LOG.info("closed a connection from {}: {}", channel.remoteAddress(), why);
             var unused = channel.pipeline().firstContext().close(); // This skips HTTP/2's graceful shutdown.

@@ -42,7 +42,8 @@ public final class ServerFactory {
         this.loops = loops;
         this.settings = settings;
         this.executor = executor;
-        this.inbound = new InboundLimits(Math.max(INCOMPLETE_BYTES_MAX, 2L * settings.maxInboundMessageBytes()));
+        this.inbound = new InboundLimits(
+                Math.max(INCOMPLETE_BYTES_MAX, 2L * settings.maxInboundMessageBytes()), System::nanoTime);
         ConnectionLog.takeOver();
     }
 

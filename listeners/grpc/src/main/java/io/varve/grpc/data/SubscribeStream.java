@@ -260,6 +260,8 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
 
     @Override
     void release() {
+        unsent.forEach(Outgoing::release);
+        unsent.clear();
         List.copyOf(subscriptions.keySet()).forEach(this::remove);
         drain();
     }
