@@ -5,6 +5,7 @@ import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerCall;
 import io.grpc.ServerTransportFilter;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -81,13 +82,18 @@ public final class GrpcConnections extends ServerTransportFilter {
     private final class UnreadBytes extends ChannelInboundHandlerAdapter implements Http2StreamVisitor {
         private @Nullable Http2Connection http2;
         private long countedBytes;
+        private long receivedBytes; // since the last count, which allocates and so is not made for every read
         private long foundBytes;
         private boolean isTimed;
 
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
+            receivedBytes += ((ByteBuf) message).readableBytes();
             ctx.fireChannelRead(message);
-            count(ctx);
+            if (receivedBytes >= CONNECTION_BYTES_FREE || countedBytes > 0) {
+                receivedBytes = 0;
+                count(ctx);
+            }
         }
 
         private void count(ChannelHandlerContext ctx) {
