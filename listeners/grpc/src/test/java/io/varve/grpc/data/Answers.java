@@ -49,6 +49,10 @@ final class Answers<T> extends ClientCall.Listener<T> {
         return messages.size();
     }
 
+    boolean hasEnded() {
+        return !end.isEmpty();
+    }
+
     Status status() {
         return Status.fromThrowable(take(end, "no end"));
     }

@@ -239,8 +239,13 @@ class SubscribeStreamTest {
                 end = endOffset(healthy.next());
             }
 
-            stalled.get(0).call.request(10);
-            assertThat(stalled.get(0).answers.status().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+            // One disconnection frees enough memory, and it is that of the client whose stall check runs first.
+            stalled.forEach(consumer -> consumer.call.request(10));
+            await().until(() -> stalled.stream().anyMatch(consumer -> consumer.answers.hasEnded()));
+            assertThat(stalled)
+                    .filteredOn(consumer -> consumer.answers.hasEnded())
+                    .extracting(consumer -> consumer.answers.status().getCode())
+                    .containsOnly(Status.Code.UNAVAILABLE);
         }
     }
 
