@@ -168,6 +168,10 @@ public final class Controller {
         return execute(MetadataCommand.unfenced(election)).thenApply(Controller::partitions);
     }
 
+    public CompletableFuture<Void> acknowledge(CommandBody.AcknowledgeDataLoss notices) {
+        return execute(MetadataCommand.unfenced(notices)).thenApply(r -> null);
+    }
+
     /** One result for each partition, in the same order, with the state that now holds. */
     public CompletableFuture<List<PartitionResult>> alterReassignments(AlterReassignments moves) {
         return execute(MetadataCommand.unfenced(moves)).thenApply(Controller::partitions);

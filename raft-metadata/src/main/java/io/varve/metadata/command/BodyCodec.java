@@ -4,6 +4,7 @@ package io.varve.metadata.command;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
+import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
 import io.varve.metadata.command.CommandBody.ActivateController;
 import io.varve.metadata.command.CommandBody.AllocateProducerIds;
 import io.varve.metadata.command.CommandBody.AlterConfigs;
@@ -81,6 +82,8 @@ final class BodyCodec {
             return CommandType.COMMAND_TYPE_SET_BROKER_DUTY;
         } else if (body instanceof UnregisterBroker) {
             return CommandType.COMMAND_TYPE_UNREGISTER_BROKER;
+        } else if (body instanceof AcknowledgeDataLoss) {
+            return CommandType.COMMAND_TYPE_ACKNOWLEDGE_DATA_LOSS;
         } else if (body instanceof OfSecurity c) {
             return SecurityBodyCodec.type(c);
         }
@@ -160,6 +163,8 @@ final class BodyCodec {
             return PartitionBodyCodec.encode(c);
         } else if (body instanceof ElectLeaders c) {
             return PartitionBodyCodec.encode(c);
+        } else if (body instanceof AcknowledgeDataLoss c) {
+            return PartitionBodyCodec.encode(c);
         } else if (body instanceof ResignLeadership c) {
             return PartitionBodyCodec.encode(c);
         } else if (body instanceof OfSecurity c) {
@@ -211,6 +216,7 @@ final class BodyCodec {
             case COMMAND_TYPE_ALTER_CONFIGS -> TopicBodyCodec.alterConfigs(payload);
             case COMMAND_TYPE_ALTER_PARTITION -> PartitionBodyCodec.alterPartition(payload);
             case COMMAND_TYPE_ELECT_LEADERS -> PartitionBodyCodec.electLeaders(payload);
+            case COMMAND_TYPE_ACKNOWLEDGE_DATA_LOSS -> PartitionBodyCodec.acknowledgeDataLoss(payload);
             case COMMAND_TYPE_RESIGN_LEADERSHIP -> PartitionBodyCodec.resignLeadership(payload);
             case COMMAND_TYPE_ALTER_REASSIGNMENTS -> PartitionBodyCodec.alterReassignments(payload);
             case COMMAND_TYPE_RAISE_FEATURE_LEVEL ->

@@ -178,10 +178,18 @@ public sealed interface CommandBody {
         }
     }
 
-    /** @param reports what the candidate was chosen by (P31); empty if a person chose it */
-    record UncleanChoice(BrokerRef candidate, int partitionEpoch, List<NodeReport> reports) {
+    /**
+     * @param reports what the candidate was chosen by (P31); empty if a person chose it
+     * @param observed what the available replicas had when a person chose; only the data-loss notice uses it
+     */
+    record UncleanChoice(BrokerRef candidate, int partitionEpoch, List<NodeReport> reports, List<NodeReport> observed) {
         public UncleanChoice {
             reports = List.copyOf(reports);
+            observed = List.copyOf(observed);
+        }
+
+        public UncleanChoice(BrokerRef candidate, int partitionEpoch, List<NodeReport> reports) {
+            this(candidate, partitionEpoch, reports, List.of());
         }
 
         /** Chosen by a person. */
@@ -189,6 +197,16 @@ public sealed interface CommandBody {
             this(candidate, partitionEpoch, List.of());
         }
     }
+
+    /** An operator has seen these data-loss notices. */
+    record AcknowledgeDataLoss(List<AcknowledgedLoss> notices) implements CommandBody {
+        public AcknowledgeDataLoss {
+            notices = List.copyOf(notices);
+        }
+    }
+
+    /** @param leaderEpoch of the notice, so that a later election keeps its notice */
+    record AcknowledgedLoss(UUID topicId, int partition, int leaderEpoch) {}
 
     /**
      * A leader cannot go on: a write or flush failed after offsets were given out.

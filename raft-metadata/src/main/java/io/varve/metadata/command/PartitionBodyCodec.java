@@ -4,6 +4,8 @@ package io.varve.metadata.command;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
+import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
+import io.varve.metadata.command.CommandBody.AcknowledgedLoss;
 import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
@@ -66,6 +68,9 @@ final class PartitionBodyCodec {
                             .setPartitionEpoch(u.partitionEpoch())
                             .addAllReports(u.reports().stream()
                                     .map(RecordCodec::report)
+                                    .toList())
+                            .addAllObserved(u.observed().stream()
+                                    .map(RecordCodec::report)
                                     .toList()));
             p.target().ifPresent(t -> one.setCandidate(BodyCodec.ref(t)));
             out.addPartitions(one);
@@ -103,7 +108,29 @@ final class PartitionBodyCodec {
                                 p.getPartitionEpoch(),
                                 p.getReportsList().stream()
                                         .map(RecordCodec::report)
+                                        .toList(),
+                                p.getObservedList().stream()
+                                        .map(RecordCodec::report)
                                         .toList())));
+    }
+
+    static MessageLite encode(AcknowledgeDataLoss c) {
+        var out = io.varve.proto.metadata.v1.AcknowledgeDataLoss.newBuilder();
+        for (var n : c.notices()) {
+            out.addNoticesBuilder()
+                    .setTopicId(Uuids.toBytes(n.topicId()))
+                    .setPartition(n.partition())
+                    .setLeaderEpoch(n.leaderEpoch());
+        }
+        return out.build();
+    }
+
+    static AcknowledgeDataLoss acknowledgeDataLoss(ByteString payload) throws InvalidProtocolBufferException {
+        return new AcknowledgeDataLoss(
+                io.varve.proto.metadata.v1.AcknowledgeDataLoss.parseFrom(payload).getNoticesList().stream()
+                        .map(n -> new AcknowledgedLoss(
+                                Uuids.fromBytes(n.getTopicId()), n.getPartition(), n.getLeaderEpoch()))
+                        .toList());
     }
 
     static MessageLite encode(AlterReassignments c) {

@@ -19,6 +19,9 @@ public record FeatureRange(int min, int max) {
      */
     public static final int KAFKA_TOPICS = 5;
 
+    /** From here on the metadata keeps a notice of each unclean election until an operator acknowledges it. */
+    public static final int DATA_LOSS_NOTICES = 5;
+
     /** What this software understands. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, KAFKA_TOPICS);
 

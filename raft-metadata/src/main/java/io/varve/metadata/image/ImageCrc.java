@@ -34,7 +34,7 @@ public final class ImageCrc {
         for (var topic : image.topics().all()) {
             var known = pieces.get(topic.id());
             next.put(topic.id(), known != null && known.topic() == topic ? known : piece(topic));
-            records += 1 + topic.partitions().size();
+            records += topic.recordCount();
         }
         pieces = next;
         var before = image.recordsBeforeTopics();

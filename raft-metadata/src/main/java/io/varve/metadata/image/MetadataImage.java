@@ -6,6 +6,8 @@ import io.varve.metadata.image.MetadataRecord.AccessModeRecord;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.BrokerRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.ControllerRecord;
+import io.varve.metadata.image.MetadataRecord.DataLossRecord;
+import io.varve.metadata.image.MetadataRecord.DataLossRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
@@ -117,9 +119,7 @@ public record MetadataImage(
     /** The image with one fact added or replaced, at the same position. */
     public MetadataImage plus(MetadataRecord r) {
         if (r instanceof PartitionRecord p) {
-            var topic = topics.find(p.topicId())
-                    .orElseThrow(() -> new IllegalArgumentException("partition of unknown topic " + p.topicId()));
-            return with(topics.plus(topic.plus(p.partition())));
+            return with(topics.plus(topicOfPartition(p.topicId()).plus(p.partition())));
         } else if (r instanceof TopicRecord t) {
             var topic =
                     topics.find(t.id()).orElseGet(() -> TopicImage.of(t.id(), t.name(), t.configs(), t.durability()));
@@ -138,6 +138,11 @@ public record MetadataImage(
             return new MetadataImage(index, term, featureLevel, c.controller(), brokers, topics, answered, security);
         } else if (r instanceof UncleanElectionRecord) {
             return this;
+        } else if (r instanceof DataLossRecord d) {
+            return with(topics.plus(topicOfPartition(d.topicId()).plus(d.notice())));
+        } else if (r instanceof DataLossRemovedRecord d) {
+            return with(topics.plus(topicOfPartition(d.partition().topicId())
+                    .minusDataLoss(d.partition().partition())));
         } else if (r instanceof FeatureRecord f) {
             return new MetadataImage(index, term, f.level(), controller, brokers, topics, answered, security);
         } else if (r instanceof OfSecurity fact) {
@@ -145,6 +150,10 @@ public record MetadataImage(
                     index, term, featureLevel, controller, brokers, topics, answered, fact.in(security));
         }
         throw new IllegalStateException("unknown record " + r);
+    }
+
+    private TopicImage topicOfPartition(UUID id) {
+        return topics.find(id).orElseThrow(() -> new IllegalArgumentException("partition of unknown topic " + id));
     }
 
     /** All facts, in the order in which they rebuild this image from {@link #EMPTY}. */

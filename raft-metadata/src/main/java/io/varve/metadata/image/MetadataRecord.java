@@ -73,6 +73,12 @@ public sealed interface MetadataRecord {
         }
     }
 
+    /** Replaces the data-loss notice of the same partition. */
+    record DataLossRecord(UUID topicId, DataLoss notice) implements MetadataRecord {}
+
+    /** An operator has acknowledged the data-loss notice of this partition. */
+    record DataLossRemovedRecord(ReplicaId partition) implements MetadataRecord {}
+
     /** The answer to a command that must not be executed twice. */
     record RequestRecord(RequestId id, long index, CommandResult answer) implements MetadataRecord {}
 

@@ -6,6 +6,8 @@ import io.varve.metadata.image.BrokerImage.Duty;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.BrokerRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.ControllerRecord;
+import io.varve.metadata.image.MetadataRecord.DataLossRecord;
+import io.varve.metadata.image.MetadataRecord.DataLossRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
@@ -73,6 +75,10 @@ public final class RecordCodec {
                     .setLeader(u.leader())
                     .setLeaderEpoch(u.leaderEpoch())
                     .addAllReports(u.reports().stream().map(RecordCodec::report).toList()));
+        } else if (r instanceof DataLossRecord d) {
+            out.setDataLoss(dataLoss(d.topicId(), d.notice()));
+        } else if (r instanceof DataLossRemovedRecord d) {
+            out.setDataLossRemoved(replica(d.partition()));
         } else if (r instanceof OfSecurity fact) {
             SecurityCodec.encode(fact, out);
         } else {
@@ -112,6 +118,8 @@ public final class RecordCodec {
                         u.getLeaderEpoch(),
                         u.getReportsList().stream().map(RecordCodec::report).toList());
             }
+            case DATA_LOSS -> dataLoss(in.getDataLoss());
+            case DATA_LOSS_REMOVED -> new DataLossRemovedRecord(replica(in.getDataLossRemoved()));
             case SECURITY, USER, USER_REMOVED, RULE, RULE_REMOVED, QUOTA, REVOKED_CERTIFICATE ->
                 SecurityCodec.decode(in);
             case RECORD_NOT_SET ->
@@ -242,6 +250,28 @@ public final class RecordCodec {
                 p.getLastUncleanEpoch());
     }
 
+    private static io.varve.proto.metadata.v1.DataLossRecord dataLoss(UUID topicId, DataLoss d) {
+        return io.varve.proto.metadata.v1.DataLossRecord.newBuilder()
+                .setTopicId(Uuids.toBytes(topicId))
+                .setPartition(d.partition())
+                .setTimeMs(d.timeMillis())
+                .setLeader(d.leader())
+                .setLeaderEpoch(d.leaderEpoch())
+                .setElections(d.elections())
+                .setFirstOffsetAtRisk(d.loss().firstOffsetAtRisk())
+                .setLogEndOffset(d.loss().logEndOffset())
+                .setKnownLostRecords(d.loss().knownLostRecords())
+                .build();
+    }
+
+    private static DataLossRecord dataLoss(io.varve.proto.metadata.v1.DataLossRecord d) {
+        var loss = new LossEstimate(d.getFirstOffsetAtRisk(), d.getLogEndOffset(), d.getKnownLostRecords());
+        return new DataLossRecord(
+                Uuids.fromBytes(d.getTopicId()),
+                new DataLoss(
+                        d.getPartition(), d.getTimeMs(), d.getLeader(), d.getLeaderEpoch(), d.getElections(), loss));
+    }
+
     private static Move move(PartitionMove m) {
         return new Move(m.getFromList(), m.getToList(), m.getBytesPerSecond());
     }
@@ -317,9 +347,11 @@ public final class RecordCodec {
     }
 
     public static List<ReplicaId> replicas(Collection<ReplicaRef> refs) {
-        return refs.stream()
-                .map(r -> new ReplicaId(Uuids.fromBytes(r.getTopicId()), r.getPartition()))
-                .toList();
+        return refs.stream().map(RecordCodec::replica).toList();
+    }
+
+    private static ReplicaId replica(ReplicaRef r) {
+        return new ReplicaId(Uuids.fromBytes(r.getTopicId()), r.getPartition());
     }
 
     public static io.varve.proto.metadata.v1.RequestId request(RequestId id) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.image;
 
+import io.varve.metadata.image.MetadataRecord.DataLossRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.topic.TopicNames;
@@ -19,13 +20,15 @@ import org.pcollections.TreePVector;
  * One topic with its partitions, which are dense from 0. *Immutable.*
  *
  * @param configs only those that were set
+ * @param dataLoss the unacknowledged data-loss notices, by partition
  */
 public record TopicImage(
         UUID id,
         String name,
         SortedMap<String, String> configs,
         Durability durability,
-        PVector<PartitionImage> partitions) {
+        PVector<PartitionImage> partitions,
+        PSortedMap<Integer, DataLoss> dataLoss) {
 
     public TopicImage {
         // Already immutable when a partition changed, which is the common case.
@@ -33,7 +36,7 @@ public record TopicImage(
     }
 
     public static TopicImage of(UUID id, String name, SortedMap<String, String> configs, Durability durability) {
-        return new TopicImage(id, name, configs, durability, TreePVector.empty());
+        return new TopicImage(id, name, configs, durability, TreePVector.empty(), TreePMap.empty());
     }
 
     public Optional<PartitionImage> partition(int number) {
@@ -52,14 +55,19 @@ public record TopicImage(
 
     /** All facts about it, in the order in which they make it. */
     List<MetadataRecord> records() {
-        var records = new ArrayList<MetadataRecord>(1 + partitions.size());
+        var records = new ArrayList<MetadataRecord>(recordCount());
         records.add(new TopicRecord(id, name, configs, durability));
         partitions.forEach(p -> records.add(new PartitionRecord(id, p)));
+        dataLoss.values().forEach(notice -> records.add(new DataLossRecord(id, notice)));
         return records;
     }
 
+    int recordCount() {
+        return 1 + partitions.size() + dataLoss.size();
+    }
+
     TopicImage describedBy(TopicRecord r) {
-        return new TopicImage(id, r.name(), r.configs(), r.durability(), partitions);
+        return new TopicImage(id, r.name(), r.configs(), r.durability(), partitions, dataLoss);
     }
 
     TopicImage plus(PartitionImage p) {
@@ -68,6 +76,14 @@ public record TopicImage(
                     "topic " + name + ": partition " + p.partition() + " cannot follow the first " + partitions.size());
         }
         var next = p.partition() == partitions.size() ? partitions.plus(p) : partitions.with(p.partition(), p);
-        return new TopicImage(id, name, configs, durability, next);
+        return new TopicImage(id, name, configs, durability, next, dataLoss);
+    }
+
+    TopicImage plus(DataLoss notice) {
+        return new TopicImage(id, name, configs, durability, partitions, dataLoss.plus(notice.partition(), notice));
+    }
+
+    TopicImage minusDataLoss(int partition) {
+        return new TopicImage(id, name, configs, durability, partitions, dataLoss.minus(partition));
     }
 }

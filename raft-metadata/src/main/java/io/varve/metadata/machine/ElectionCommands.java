@@ -7,6 +7,8 @@ import io.varve.metadata.command.CommandBody.UncleanChoice;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.PartitionResult;
 import io.varve.metadata.image.CommandResult.Partitions;
+import io.varve.metadata.image.DataLoss;
+import io.varve.metadata.image.LossEstimate;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataRecord.UncleanElectionRecord;
 import io.varve.metadata.image.NodeReport;
@@ -27,7 +29,7 @@ final class ElectionCommands {
 
     private ElectionCommands() {}
 
-    static CommandResult elect(Draft draft, ElectLeaders c) {
+    static CommandResult elect(Draft draft, ElectLeaders c, long nowMillis) {
         var results = new ArrayList<PartitionResult>();
         for (var one : c.partitions()) {
             var found = draft.image().partition(one.topicId(), one.partition());
@@ -38,7 +40,7 @@ final class ElectionCommands {
             var refusal = switch (c.type()) {
                 case PREFERRED -> preferred(draft, one, found.get());
                 case TRANSFER -> transfer(draft, one, found.get(), c.stays());
-                case UNCLEAN -> unclean(draft, one, found.get());
+                case UNCLEAN -> unclean(draft, one, found.get(), nowMillis);
             };
             var now = draft.image().partition(one.topicId(), one.partition());
             results.add(new PartitionResult(one.topicId(), one.partition(), now, refusal));
@@ -88,7 +90,8 @@ final class ElectionCommands {
     }
 
     /** P31: only where nobody who is there is known to hold everything. Who, was decided outside; here it is only checked. */
-    private static Optional<MetadataError> unclean(Draft draft, PartitionToElect one, PartitionImage p) {
+    private static Optional<MetadataError> unclean(
+            Draft draft, PartitionToElect one, PartitionImage p, long nowMillis) {
         if (p.hasLeader()) {
             return refuse(ErrorReason.ERROR_REASON_ELECTION_NOT_NEEDED, draft, one, "node " + p.leader() + " leads");
         }
@@ -134,6 +137,8 @@ final class ElectionCommands {
                 one.topicId(),
                 p.nextUnclean(new InSync(List.of(node), List.of(), List.of()), new Leadership(node, epoch)));
         draft.emit(new UncleanElectionRecord(one.topicId(), one.partition(), node, epoch, choice.reports()));
+        var loss = LossEstimate.of(p, node, choice.reports().isEmpty() ? choice.observed() : choice.reports());
+        DataLossCommands.note(draft, one.topicId(), new DataLoss(one.partition(), nowMillis, node, epoch, 1, loss));
         return Optional.empty();
     }
 

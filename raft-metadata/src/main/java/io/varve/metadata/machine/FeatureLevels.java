@@ -2,6 +2,7 @@
 package io.varve.metadata.machine;
 
 import io.varve.metadata.command.CommandBody;
+import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.OfSecurity;
@@ -40,6 +41,9 @@ public final class FeatureLevels {
                 || (body instanceof ElectLeaders election && election.stays());
         if (body instanceof OfSecurity) {
             return below(image, FeatureRange.ACCESS);
+        }
+        if (body instanceof AcknowledgeDataLoss) {
+            return below(image, FeatureRange.DATA_LOSS_NOTICES);
         }
         return isNew ? refusal(image) : Optional.empty();
     }

@@ -92,9 +92,16 @@ public final class ImageInvariants {
             problem = "the isr has a fenced node";
         } else if (p.leaderEpoch() < 1 || p.partitionEpoch() < 0 || p.minIsr() < 1) {
             problem = "an epoch or the minimum is too small";
+        } else if (hasOutdatedNotice(topic, p)) {
+            problem = "the data-loss notice is not that of the last unclean election";
         }
         return Optional.ofNullable(problem)
                 .map(what -> "partition " + topic.name() + "-" + p.partition() + ": " + what + ": " + p);
+    }
+
+    private static boolean hasOutdatedNotice(TopicImage topic, PartitionImage p) {
+        var notice = topic.dataLoss().get(p.partition());
+        return notice != null && notice.leaderEpoch() != p.lastUncleanEpoch();
     }
 
     /** What must not happen between one state of a partition and the next. */

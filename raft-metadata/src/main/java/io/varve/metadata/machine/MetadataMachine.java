@@ -2,6 +2,7 @@
 package io.varve.metadata.machine;
 
 import io.varve.metadata.command.CommandBody;
+import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
 import io.varve.metadata.command.CommandBody.ActivateController;
 import io.varve.metadata.command.CommandBody.AllocateProducerIds;
 import io.varve.metadata.command.CommandBody.AlterConfigs;
@@ -98,7 +99,7 @@ public final class MetadataMachine {
         var draft = new Draft(image, context);
         var result = command.body() instanceof OfSecurity security
                 ? SecurityCommands.execute(draft, command.principal(), security)
-                : execute(draft, command.body());
+                : execute(draft, command.body(), command.nowMillis());
         MoveCommands.settle(draft); // P43
         var violation = ImageInvariants.violation(draft);
         if (violation.isPresent()) {
@@ -123,7 +124,7 @@ public final class MetadataMachine {
                 "ask the active controller"));
     }
 
-    private static CommandResult execute(Draft draft, CommandBody body) {
+    private static CommandResult execute(Draft draft, CommandBody body, long nowMillis) {
         if (body instanceof CreateTopics c) {
             return TopicCommands.create(draft, c);
         } else if (body instanceof DeleteTopics c) {
@@ -137,7 +138,9 @@ public final class MetadataMachine {
         } else if (body instanceof ResignLeadership c) {
             return PartitionCommands.resign(draft, c);
         } else if (body instanceof ElectLeaders c) {
-            return ElectionCommands.elect(draft, c);
+            return ElectionCommands.elect(draft, c, nowMillis);
+        } else if (body instanceof AcknowledgeDataLoss c) {
+            return DataLossCommands.acknowledge(draft, c);
         } else if (body instanceof ActivateController c) {
             return BrokerCommands.activate(draft, c);
         } else if (body instanceof RegisterBroker c) {

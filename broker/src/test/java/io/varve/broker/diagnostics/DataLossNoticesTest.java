@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.diagnostics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.broker.fixture.TestImage;
+import io.varve.metadata.image.DataLoss;
+import io.varve.metadata.image.LossEstimate;
+import io.varve.metadata.image.MetadataRecord.DataLossRecord;
+import io.varve.proto.v1.ClusterProblem;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class DataLossNoticesTest {
+    private final TestImage image = new TestImage().nodes(1).topic("orders");
+
+    @Test
+    void shouldNameThePartitionTheOffsetsAndTheCommand() {
+        add(0, 1, new LossEstimate(4990, 5000, 1710));
+        add(1, 2, new LossEstimate(7, 9, 0));
+
+        List<ClusterProblem> notices = DataLossNotices.of(image.get(), 3000);
+
+        assertThat(notices)
+                .extracting(ClusterProblem::getMessage)
+                .containsExactly(
+                        "orders/0 had an unclean election and continued on node 1 at offset 5000: acknowledged records from"
+                                + " offset 4990 on may be lost, and at least 1,710 are lost (offsets 5000 to 6709)",
+                        "orders/1 had 2 unclean elections and last continued on node 1 at offset 9: acknowledged records from"
+                                + " offset 7 on may be lost");
+        assertThat(notices.get(0).getSinceMs()).isEqualTo(2000);
+        assertThat(notices.get(0).getNextStep()).contains("`varve cluster acknowledge orders/0`");
+    }
+
+    @Test
+    void shouldListTheLargestLossesAndSummarizeTheRest() {
+        for (int partition = 0; partition < 2000; partition++) {
+            add(partition, 1, new LossEstimate(5, 5, partition == 1500 ? 9 : 0));
+        }
+
+        List<ClusterProblem> notices = DataLossNotices.of(image.get(), 3000);
+
+        assertThat(notices).hasSize(6);
+        assertThat(notices.get(0).getMessage()).startsWith("orders/1500 ");
+        assertThat(notices.get(5).getMessage()).startsWith("1995 more partitions");
+    }
+
+    private void add(int partition, int elections, LossEstimate loss) {
+        image.partition("orders", 1, List.of(1), List.of(1))
+                .plus(new DataLossRecord(
+                        TestImage.topicId("orders"), new DataLoss(partition, 1000, 1, 3, elections, loss)));
+    }
+}
