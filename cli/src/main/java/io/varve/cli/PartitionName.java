@@ -6,15 +6,15 @@ import java.util.OptionalInt;
 import picocli.CommandLine.ITypeConverter;
 
 /**
- * A partition as people write it: {@code orders:1}, or {@code orders} for all of a topic. Immutable.
+ * A partition as people write it: {@code orders:1} or {@code orders/1}, or {@code orders} for all of a topic. Immutable.
  *
  * @param partition empty for all of the topic
  */
 public record PartitionName(String topic, OptionalInt partition) {
 
-    /** Topic names have no colon, so the last one ends the topic. */
+    /** Topic names contain neither a colon nor a slash. */
     public static PartitionName parse(String text) {
-        int colon = text.lastIndexOf(':');
+        int colon = Math.max(text.lastIndexOf(':'), text.lastIndexOf('/'));
         if (colon < 0) {
             return new PartitionName(text, OptionalInt.empty());
         }

@@ -13,6 +13,7 @@ class PartitionNameTest {
     @Test
     void shouldTellATopicFromAPartition() {
         assertThat(PartitionName.parse("orders:12").single()).isEqualTo(TopicPartition.of("orders", 12));
+        assertThat(PartitionName.parse("orders/12").single()).isEqualTo(TopicPartition.of("orders", 12));
         assertThat(PartitionName.parse("orders").partition()).isEmpty();
         assertThat(PartitionName.parse("orders")).hasToString("orders");
         assertThat(PartitionName.parse("orders:1")).hasToString("orders:1");
