@@ -29,7 +29,7 @@ final class ForeignCommands {
 
     @Command(
             name = "debug",
-            description = "Look into files of a node: verify, dump-segment, dump-records.",
+            description = "Look into files of a node: verify, list-topics, dump-records, dump-segment.",
             footer = "varve debug --help shows more.")
     static final class Debug implements Callable<Integer> {
         @Parameters(hidden = true)

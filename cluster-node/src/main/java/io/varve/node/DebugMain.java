@@ -6,10 +6,16 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.debug.DumpedBatch;
+import io.varve.node.debug.RecordDump;
+import io.varve.node.logging.NodeLogging;
 import io.varve.storage.LogException;
 import io.varve.storage.SegmentDump;
 import io.varve.storage.file.RealFiles;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -28,11 +34,16 @@ import picocli.CommandLine.Spec;
         name = "varve debug",
         description = "Looks into files of a node.",
         mixinStandardHelpOptions = true,
-        synopsisSubcommandLabel = "(verify|dump-segment|dump-records)",
-        subcommands = {VerifyDirectory.class, DebugMain.DumpSegment.class, DumpRecords.class})
+        synopsisSubcommandLabel = "(verify|list-topics|dump-records|dump-segment)",
+        subcommands = {VerifyDirectory.class, ListTopics.class, DumpRecords.class, DebugMain.DumpSegment.class})
 public final class DebugMain implements Runnable {
 
     static final int NOT_FOUND = 3;
+
+    enum Style {
+        TABLE,
+        JSONL
+    }
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -41,21 +52,42 @@ public final class DebugMain implements Runnable {
     private DebugMain() {}
 
     public static void main(String[] args) {
-        System.exit(commandLine().execute(args));
+        // Standard output carries data: it is UTF-8 in every locale, and log lines stay out of it.
+        var out = new PrintWriter(new FileOutputStream(FileDescriptor.out), false, StandardCharsets.UTF_8);
+        System.setOut(System.err);
+        int exitCode = commandLine().setOut(out).execute(args);
+        out.flush();
+        NodeLogging.flush();
+        System.exit(exitCode);
     }
 
     static CommandLine commandLine() {
         return NodeMain.prepared(new CommandLine(new DebugMain()))
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setParameterExceptionHandler(NodeMain::printUsageError)
-                .setExecutionExceptionHandler((e, line, parsed) -> NodeMain.printFailure(e, line.getErr()));
+                .setExecutionExceptionHandler((e, line, parsed) -> printFailure(e, line.getErr()));
+    }
+
+    private static int printFailure(Exception e, PrintWriter err) {
+        if (e instanceof DebugFailure failure) {
+            err.println("error: " + failure.getMessage());
+            err.println("hint: " + failure.hint());
+        } else if (e instanceof RecordDump.OutputFailed) {
+            err.println("error: IO_ERROR: the output was closed, or its disk is full, before all records were written");
+        } else if (e instanceof IOException) {
+            err.println("error: IO_ERROR: a file cannot be read: " + e);
+            err.println("hint: run the command as the user that owns the node's files");
+        } else {
+            return NodeMain.printFailure(e, err);
+        }
+        err.flush();
+        return e instanceof DebugFailure ? NOT_FOUND : 1;
     }
 
     @Override
     public void run() {
         throw new ParameterException(
-                spec.commandLine(),
-                "what should be looked into? Say verify DIRECTORY, dump-segment FILE or dump-records DIRECTORY");
+                spec.commandLine(), "a command is missing: verify, list-topics, dump-records or dump-segment");
     }
 
     /** Exit code 0 if the file is sound, 1 if not, 3 if it is not there. */
@@ -64,11 +96,6 @@ public final class DebugMain implements Runnable {
             description = "Shows the batches in a .log file, and which of them are damaged. Only reads.",
             mixinStandardHelpOptions = true)
     static final class DumpSegment implements Callable<Integer> {
-
-        enum Style {
-            TABLE,
-            JSONL
-        }
 
         @Parameters(paramLabel = "FILE", description = "A segment, such as logs/TOPIC-0/00000000000000000000.log.")
         private Path file = Path.of("");
@@ -87,14 +114,11 @@ public final class DebugMain implements Runnable {
         private final ObjectMapper json = new ObjectMapper();
 
         @Override
-        public Integer call() throws StartFailure, LogException {
+        public Integer call() throws StartFailure, DebugFailure, LogException {
             PrintWriter out = spec.commandLine().getOut();
-            PrintWriter err = spec.commandLine().getErr();
             if (!Files.isRegularFile(file)) {
-                err.println("error: NO_SUCH_FILE: there is no file " + file);
-                err.println("hint: segments are in logs/ of the node's storage directory");
-                err.flush();
-                return NOT_FOUND;
+                throw DebugFailure.noSuchFile(
+                        "there is no file " + file, "segments are in logs/ of the node's storage directory");
             }
             AtomicLong batches = new AtomicLong();
             AtomicLong damaged = new AtomicLong();

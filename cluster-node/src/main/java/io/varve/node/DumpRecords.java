@@ -4,58 +4,151 @@ package io.varve.node;
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.debug.RecordDump;
-import io.varve.storage.LogException;
+import io.varve.node.debug.StoredTopic;
+import io.varve.node.debug.TopicDump;
+import io.varve.node.debug.TopicNamesFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Exit code 0 if everything could be read, 1 if something is damaged, 3 if a path is not there. */
+/** Exit code 0 if everything could be read, 1 if something is damaged, 3 if a path or the topic is not there. */
 @Command(
         name = "dump-records",
-        description = "Prints the records of a log as they lie on this disk, committed or not, as one JSON object per"
-                + " line. Only reads; best of a node that is stopped.",
+        description = "Prints the records in a node's files, committed or not, as one JSON object per line, which"
+                + " varve produce -f jsonl reads. Only reads. Stop the node first if it still runs.",
+        footer = {
+            "",
+            "  varve debug list-topics /var/lib/varve",
+            "  varve debug dump-records /var/lib/varve --topic orders | varve produce orders -f jsonl",
+        },
         mixinStandardHelpOptions = true)
 final class DumpRecords implements Callable<Integer> {
     @Parameters(
             paramLabel = "PATH",
             arity = "1..*",
-            description = "A partition's directory, such as logs/TOPIC-0, or a segment in it.")
+            description =
+                    "With --topic, the storage directories of one or more nodes; each partition is read from the"
+                            + " replica that got furthest. Without it, a partition's directory, such as logs/ID-0, or a segment.")
     private List<Path> paths = List.of();
+
+    @Option(
+            names = {"-t", "--topic"},
+            paramLabel = "NAME|ID",
+            description = "The topic to print.")
+    private @Nullable String topic;
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
 
     @Override
-    public Integer call() throws StartFailure, LogException, IOException {
-        PrintWriter out = spec.commandLine().getOut();
-        for (Path path : paths) {
-            if (!Files.exists(path)) {
-                PrintWriter err = spec.commandLine().getErr();
-                err.println("error: NO_SUCH_FILE: there is no " + path);
-                err.println("hint: partitions are in logs/ of the node's storage directory");
-                err.flush();
-                return DebugMain.NOT_FOUND;
+    public Integer call() throws StartFailure, DebugFailure, IOException {
+        RecordDump dump = new RecordDump(spec.commandLine().getOut());
+        List<String> lost = new ArrayList<>();
+        if (topic == null) {
+            requireLogs();
+            for (Path path : paths) {
+                dump.print(path);
             }
+        } else {
+            StoredTopic found = find(topic.strip());
+            noteMissingPartitions(found);
+            lost.addAll(new TopicDump(dump).print(found));
         }
-        RecordDump dump = new RecordDump(out);
-        for (Path path : paths) {
-            dump.print(path);
-        }
-        out.flush();
         if (dump.damagedBatches() > 0) {
+            lost.add(dump.damagedBatches() + " damaged batches were left out");
+        }
+        if (!lost.isEmpty()) {
             throw new StartFailure(
                     Reason.DIRECTORY_DAMAGED,
-                    dump.damagedBatches() + " damaged batches were left out",
-                    "varve debug dump-segment shows which");
+                    String.join("\n", lost),
+                    "all other records were printed; varve debug dump-segment FILE shows the damaged batches of a segment");
         }
         return 0;
+    }
+
+    private void requireLogs() throws StartFailure, DebugFailure {
+        for (Path path : paths) {
+            if (!Files.exists(path)) {
+                throw DebugFailure.noSuchFile(
+                        "there is no " + path, "partitions are in logs/ of the node's storage directory");
+            }
+            if (StoredTopic.isNodeDirectory(path)) {
+                throw new StartFailure(
+                        Reason.USAGE, path + " is a node's directory, so --topic must name a topic", listHint());
+            }
+        }
+    }
+
+    private StoredTopic find(String wanted) throws StartFailure, DebugFailure, IOException {
+        List<StoredTopic> all = ListTopics.read(paths);
+        List<StoredTopic> matching = all.stream()
+                .filter(one -> one.label().equals(wanted) || one.id().equals(wanted))
+                .toList();
+        List<StoredTopic> inUse =
+                matching.stream().filter(one -> !one.partitions().isEmpty()).toList();
+        if (inUse.size() == 1) {
+            return inUse.get(0);
+        }
+        if (inUse.size() > 1) {
+            throw new StartFailure(
+                    Reason.USAGE,
+                    "%d topics were named %s: %s"
+                            .formatted(
+                                    inUse.size(),
+                                    wanted,
+                                    inUse.stream().map(StoredTopic::id).collect(Collectors.joining(", "))),
+                    "give --topic one of these ids; " + listHint());
+        }
+        if (!matching.isEmpty()) {
+            throw DebugFailure.noSuchTopic(
+                    "all logs of topic " + wanted + " were set aside",
+                    "print each by its path, for example: varve debug dump-records "
+                            + matching.get(0).logs().get(0).folder());
+        }
+        boolean unnamed = all.stream().anyMatch(one -> one.known() == null);
+        throw DebugFailure.noSuchTopic(
+                "there are no records of a topic named " + wanted + " in " + pathsText(),
+                unnamed ? ListTopics.UNNAMED + "; " + listHint() : listHint());
+    }
+
+    private void noteMissingPartitions(StoredTopic found) {
+        TopicNamesFile.Topic known = found.known();
+        Set<Integer> present = found.partitions().keySet();
+        if (known != null && present.size() < known.partitions()) {
+            PrintWriter err = spec.commandLine().getErr();
+            err.println(
+                    "note: these files have records of %d of the %d partitions of topic %s; the others (%s) are empty or on other nodes"
+                            .formatted(
+                                    present.size(),
+                                    known.partitions(),
+                                    known.name(),
+                                    ListTopics.ranges(IntStream.range(0, known.partitions())
+                                            .boxed()
+                                            .filter(partition -> !present.contains(partition))
+                                            .toList())));
+            err.flush();
+        }
+    }
+
+    private String listHint() {
+        return "list the topics: varve debug list-topics " + pathsText();
+    }
+
+    private String pathsText() {
+        return paths.stream().map(Path::toString).collect(Collectors.joining(" "));
     }
 }

@@ -23,10 +23,12 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records as {@link JsonPrinter} writes them: objects one after the other, or an array of them. Where a record was
+ * Records as {@link JsonPrinter} and {@code varve debug dump-records} write them: objects one after the other, or an array of them. Where a record was
  * ({@code topic}, {@code offset}, {@code leaderEpoch}) does not matter to where it goes; everything else does. Confined to
  * one thread.
  */
@@ -40,11 +42,16 @@ final class JsonInput implements RecordSource {
             "offset",
             "leaderEpoch",
             "timestamp",
+            "timestampMs",
+            "log",
             "key",
             "keyBase64",
             "headers",
             "value",
             "valueBase64");
+    /** The name of a log's folder: a topic id, the partition, and a suffix if the log was set aside. */
+    private static final Pattern LOG = Pattern.compile("[\\w-]{22}-(\\d{1,9})(\\..*)?");
+
     private static final Set<String> HEADER_FIELDS = Set.of("key", "value", "valueBase64");
 
     private final JsonParser json;
@@ -100,8 +107,8 @@ final class JsonInput implements RecordSource {
         return new InputRecord(
                 bytes(from, "key"),
                 bytes(from, "value"),
-                partition.isMissingNode() ? null : (Integer) partition.intValue(),
-                timestamp(from.path("timestamp")),
+                partition.isMissingNode() ? partitionOf(from.path("log")) : (Integer) partition.intValue(),
+                timestampOf(from),
                 headers(from.path("headers")));
     }
 
@@ -113,6 +120,25 @@ final class JsonInput implements RecordSource {
                         + String.join(", ", known.stream().sorted().toList()));
             }
         }
+    }
+
+    /** The dumps of earlier releases have the partition only in the name of the log. */
+    private static @Nullable Integer partitionOf(JsonNode log) {
+        Matcher name = LOG.matcher(log.asText());
+        return name.matches() ? Integer.valueOf(name.group(1)) : null;
+    }
+
+    private @Nullable Long timestampOf(JsonNode from) throws IOException {
+        JsonNode number = from.path("timestampMs");
+        if (!number.isMissingNode() && from.has("timestamp")) {
+            throw invalid("it has both \"timestamp\" and \"timestampMs\"");
+        }
+        if (!number.isMissingNode() && !(number.isIntegralNumber() && number.canConvertToLong())) {
+            throw invalid("\"timestampMs\" is " + number + " and not a number of milliseconds");
+        }
+        Long millis = number.isMissingNode() ? timestamp(from.path("timestamp")) : (Long) number.longValue();
+        // A record that was stored without a timestamp has -1, which no producer may send.
+        return millis == null || millis == -1 ? null : millis;
     }
 
     private @Nullable Long timestamp(JsonNode time) throws IOException {
@@ -176,6 +202,7 @@ final class JsonInput implements RecordSource {
 
     private InvalidInputException invalid(String what) {
         return new InvalidInputException(
-                "record " + number + ": " + what, "it reads what varve consume -o jsonl prints");
+                "record " + number + ": " + what,
+                "it reads what varve consume -o jsonl and varve debug dump-records print");
     }
 }

@@ -44,7 +44,7 @@ import picocli.CommandLine.Parameters;
             "  %%K %%V length in bytes of the key or value that follows, -1 for null",
             "  %%h{...} how each header is written, with %%k %%v %%K %%V",
             "  \\n \\t \\r \\0 \\\\ \\xHH   %%%% a percent sign",
-            "  jsonl  what varve consume -o jsonl prints: all of a record, see varve consume --help",
+            "  jsonl  whole records, as varve consume -o jsonl and varve debug dump-records print them",
             "",
             "A record without a value deletes its key from a compacted topic: --tombstone, a length of -1, or",
             "\"value\":null in jsonl.",

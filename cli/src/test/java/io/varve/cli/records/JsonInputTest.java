@@ -30,6 +30,23 @@ class JsonInputTest {
         assertThat(value(new JsonInput(new ByteArrayInputStream(utf16)))).isEqualTo("caf\u00e9");
     }
 
+    @Test
+    void shouldReadTheDumpsOfEarlierReleases() throws IOException {
+        RecordSource source = input("""
+                {"log":"dJjtmlr9Q3Sxh0Whlox-dA-12","offset":5,"leaderEpoch":1,"timestampMs":1000,"keyBase64":"/g==","value":null}
+                {"log":"copy-2","offset":6,"leaderEpoch":1,"timestampMs":-1,"key":null,"value":"v"}
+                """);
+        RecordSource.InputRecord first = Objects.requireNonNull(source.next());
+        assertThat(first.partition()).isEqualTo(12);
+        assertThat(first.timestampMillis()).isEqualTo(1000);
+        assertThat(first.key()).containsExactly(0xfe);
+        assertThat(first.value()).isNull();
+
+        RecordSource.InputRecord second = Objects.requireNonNull(source.next());
+        assertThat(second.partition()).isNull();
+        assertThat(second.timestampMillis()).isNull();
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             {"vaule":"v"}                        | there is no field "vaule"; known are headers, key,
@@ -42,6 +59,7 @@ class JsonInputTest {
             {"value":"\\ud800"}                  | holds half a character
             {"value":"a","partition":"1"}        | "partition" is "1" and not a number
             {"value":"a","timestamp":5}          | "timestamp" is 5 and not like "2026-01-31T12:00:00.000Z"
+            {"value":"a","timestampMs":1.5}      | "timestampMs" is 1.5 and not a number
             {"value":"a","headers":{"a":"b"}}    | "headers" is not an array
             {"value":"a","headers":[{}]}         | a header has no "key"
             {"value":"a"                         | the input ends within it

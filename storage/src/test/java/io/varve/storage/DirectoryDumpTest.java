@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.record.BatchHeader;
+import io.varve.storage.directory.DirectoryDump;
+import io.varve.storage.file.FileStore;
+import io.varve.storage.testkit.SimFs;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class DirectoryDumpTest {
+    private static final Path FOLDER = Directories.ROOT.resolve("logs").resolve(Directories.LOG.toString());
+    private static final Path SEGMENT = FOLDER.resolve("0".repeat(20) + ".log");
+
+    private final SimFs files = new SimFs(1);
+    private final List<Long> baseOffsets = new ArrayList<>();
+    private final DataDirectory directory;
+    private final PartitionLog log;
+
+    DirectoryDumpTest() throws IOException {
+        DataDirectory.format(files, Directories.ROOT, Directories.IDENTITY);
+        directory = Directories.open(
+                files.newProcess(),
+                Directories.ROOT,
+                LogSettings.DEFAULT,
+                IoPool.of(Runnable::run),
+                new JournalSettings(1, 64 << 10, 16 << 10, 2));
+        log = directory.create(Directories.LOG, LogSettings.DEFAULT);
+        for (int i = 0; i < 3; i++) {
+            assertThat(log.stage(Batches.at(i, 1, Batches.produced(1, "value"))))
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void shouldReadBatchesThatOnlyTheJournalHas() throws IOException {
+        files.losePower();
+        cutSegment();
+        assertThat(read()).isEmpty();
+        assertThat(baseOffsets).containsExactly(0L, 1L, 2L);
+    }
+
+    @Test
+    void shouldLeaveOutBatchesBelowTheLogStart() throws IOException {
+        assertThat(log.advanceLogStart(2, 3).join()).isEqualTo(2);
+        directory.close();
+        assertThat(read()).isEmpty();
+        assertThat(baseOffsets).containsExactly(2L);
+    }
+
+    @Test
+    void shouldReportFlushedBatchesThatAreGone() throws IOException {
+        directory.close();
+        Path journal = Directories.ROOT.resolve("journal");
+        for (String name : files.list(journal)) {
+            files.delete(journal.resolve(name));
+        }
+        cutSegment();
+        assertThat(read()).containsExactly("offsets 0 to 2");
+    }
+
+    private void cutSegment() throws IOException {
+        files.createDirectories(FOLDER);
+        files.open(SEGMENT, FileStore.Mode.REPLACE).close();
+    }
+
+    private List<String> read() throws IOException {
+        return DirectoryDump.of(files, Directories.ROOT)
+                .read(Directories.LOG, FOLDER, batch -> baseOffsets.add(BatchHeader.baseOffset(batch, 0)));
+    }
+}
