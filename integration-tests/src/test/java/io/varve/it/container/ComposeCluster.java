@@ -26,7 +26,7 @@ import org.testcontainers.lifecycle.Startable;
  * The three nodes of {@code docker-compose.yml}, built and up for a class of tests, on ports and with volumes of their
  * own; gone with everything they kept after it. Confined to one thread.
  */
-final class ComposeCluster implements BeforeAllCallback, AfterAllCallback {
+final class ComposeCluster implements BeforeAllCallback, AfterAllCallback, AutoCloseable {
     static final List<String> NODES = List.of("varve-1", "varve-2", "varve-3");
 
     /** Of the nodes in the file, and of one more that a test may start. */
@@ -45,6 +45,11 @@ final class ComposeCluster implements BeforeAllCallback, AfterAllCallback {
 
     @Override
     public void beforeAll(ExtensionContext context) throws IOException {
+        start();
+    }
+
+    /** Builds the image, and returns when the three nodes are healthy. */
+    void start() throws IOException {
         var there = ContainerEngine.compose();
         int firstPort = Ports.run(PORTS);
         var unnamed = new ComposeProject(there.command(), "", environment(firstPort));
@@ -84,6 +89,12 @@ final class ComposeCluster implements BeforeAllCallback, AfterAllCallback {
 
     @Override
     public void afterAll(ExtensionContext context) throws IOException {
+        close();
+    }
+
+    /** Removes the containers and their volumes. */
+    @Override
+    public void close() throws IOException {
         if (state.equals(State.NONE)) {
             return; // it never started
         }

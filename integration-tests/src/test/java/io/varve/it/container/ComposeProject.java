@@ -135,7 +135,8 @@ record ComposeProject(List<String> command, String name, Map<String, String> env
         }
     }
 
-    private String container(String service) throws IOException {
+    /** The id of a service's container, whether it runs or not. */
+    String container(String service) throws IOException {
         String id = run("ps", "-a", "-q", service).strip();
         assertThat(id).as("container of " + service).isNotEmpty();
         return id;

@@ -7,7 +7,7 @@ import org.testcontainers.DockerClientFactory;
 /** The engine that tests find here, and what they need on its host. */
 final class ContainerEngine {
     /** The image under test; of its own name, so that no other is replaced. */
-    static final String IMAGE = "varve-it";
+    static final String IMAGE = System.getProperty("varve.it.image", "varve-it");
 
     /** Why tests are skipped without one. */
     static final String MISSING =
