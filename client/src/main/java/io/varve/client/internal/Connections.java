@@ -13,6 +13,7 @@ import io.varve.transport.ChannelFactory;
 import io.varve.transport.ChannelSettings;
 import io.varve.transport.ClientTrust;
 import io.varve.transport.EventLoops;
+import io.varve.transport.ReconnectingChannel;
 import io.varve.transport.TlsFileException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -159,7 +160,7 @@ public final class Connections implements AutoCloseable {
                     return connection.taken(stream);
                 }
             }
-            ManagedChannel channel = factory.create(address.host(), address.port());
+            ManagedChannel channel = new ReconnectingChannel(factory.create(address.host(), address.port()));
             ClientSettings.Login login = access.trust() != null || address.isThisMachine() ? access.login() : null;
             Connection next =
                     new Connection(channel, login == null ? null : new NodeLogin(channel, login, timer.now()));

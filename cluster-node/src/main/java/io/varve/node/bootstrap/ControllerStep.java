@@ -61,7 +61,13 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
     @Override
     public void start() {
         dials = ThreadPools.fixed("dial", DIAL_THREADS);
-        Voters asked = new Voters(config.identity().id(), this::order, peers.channels(), () -> here, ATTEMPT);
+        Voters asked = new Voters(
+                config.identity().id(),
+                this::order,
+                peers.channels(),
+                () -> here,
+                ATTEMPT,
+                config.cluster().membership().heartbeatInterval().multipliedBy(2));
         voters = asked;
         metadata.quorum().listen(this);
         metadata.known().listen(asked::changed);
@@ -77,13 +83,19 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         if (stopped) {
             return;
         }
+        var settings =
+                ControllerSettings.ofSession(config.cluster().membership().sessionTimeout());
         ControllerLoop loop = ControllerLoop.start(
                 LoopThread.factory(),
                 quorum,
                 config.identity().id(),
                 UUID.randomUUID(),
-                ControllerSettings.ofSession(config.cluster().membership().sessionTimeout()),
-                new NodeDialler(config.identity().id(), peers.channels(), Objects.requireNonNull(dials)),
+                settings,
+                new NodeDialler(
+                        config.identity().id(),
+                        peers.channels(),
+                        Objects.requireNonNull(dials),
+                        settings.dialTimeout()),
                 threads.tasks());
         ControllerGrpcService serving = new ControllerGrpcService(loop);
         here = loop;

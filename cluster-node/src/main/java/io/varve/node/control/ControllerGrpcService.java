@@ -18,7 +18,9 @@ import io.varve.proto.internal.v1.HeartbeatRequest;
 import io.varve.proto.internal.v1.HeartbeatResponse;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.transport.CertifiedNode;
+import java.util.Map;
 import java.util.OptionalInt;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +31,9 @@ public final class ControllerGrpcService extends ControllerServiceImplBase {
     private static final Logger LOG = LoggerFactory.getLogger(ControllerGrpcService.class);
 
     private final ControllerLoop controller;
+
+    /** Each node's newest open stream. The end of a stream that the node has already replaced says nothing about the node. */
+    private final Map<Integer, Heartbeats> newest = new ConcurrentHashMap<>();
 
     public ControllerGrpcService(ControllerLoop controller) {
         this.controller = controller;
@@ -115,7 +120,12 @@ public final class ControllerGrpcService extends ControllerServiceImplBase {
             }
             var heartbeat = ControlMessages.heartbeat(request);
             CertifiedNode.require(heartbeat.broker().nodeId());
-            broker = heartbeat.broker();
+            if (broker == null) {
+                broker = heartbeat.broker();
+                newest.put(broker.nodeId(), this);
+            } else if (broker.nodeId() == heartbeat.broker().nodeId()) {
+                broker = heartbeat.broker(); // The node may have registered again.
+            }
             long number = request.getNumber();
             var unused = controller
                     .heartbeat(heartbeat)
@@ -166,7 +176,7 @@ public final class ControllerGrpcService extends ControllerServiceImplBase {
                 ended = true;
             }
             BrokerRef gone = broker;
-            if (gone != null) {
+            if (gone != null && newest.remove(gone.nodeId(), this)) {
                 LOG.debug("the heartbeats of node {} broke off", gone.nodeId());
                 controller.heartbeatsBrokeOff(gone);
             }

@@ -22,6 +22,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -41,12 +42,17 @@ public final class NodeDialler implements NodeReach {
     private final int self;
     private final PeerChannels channels;
     private final ExecutorService threads;
+    private final int timeoutMillis;
 
-    /** @param threads that may block for a second */
-    public NodeDialler(int self, PeerChannels channels, ExecutorService threads) {
+    /**
+     * @param threads may block on a connection attempt and a name lookup
+     * @param timeout of one dial, including the name lookup
+     */
+    public NodeDialler(int self, PeerChannels channels, ExecutorService threads, Duration timeout) {
         this.self = self;
         this.channels = channels;
         this.threads = threads;
+        this.timeoutMillis = (int) Math.min(Integer.MAX_VALUE, timeout.toMillis());
     }
 
     @Override
@@ -59,20 +65,35 @@ public final class NodeDialler implements NodeReach {
             return CompletableFuture.completedFuture(DialResult.SILENT);
         }
         try {
-            return CompletableFuture.supplyAsync(() -> connect(address.get()), threads);
+            CompletableFuture<DialResult> result = new CompletableFuture<>();
+            threads.execute(() -> dial(address.get(), result));
+            return result;
         } catch (RejectedExecutionException e) {
             return CompletableFuture.completedFuture(DialResult.SILENT); // this node is shutting down
         }
     }
 
+    /** Silence is always reported at the timeout: the lookup of a dead container's name may fail at once or hang for seconds. */
+    private void dial(HostPort address, CompletableFuture<DialResult> result) {
+        var unused = result.completeOnTimeout(DialResult.SILENT, timeoutMillis, TimeUnit.MILLISECONDS);
+        DialResult found = connect(address, timeoutMillis);
+        if (found != DialResult.SILENT) {
+            result.complete(found);
+        }
+    }
+
     /** Whether anybody listens at this address; takes a second at most, and a name's resolution. */
     public static DialResult connect(HostPort address) {
+        return connect(address, CONNECT_MILLIS);
+    }
+
+    private static DialResult connect(HostPort address, int timeoutMillis) {
         InetSocketAddress resolved = address.resolve();
         if (resolved.isUnresolved()) {
             return DialResult.SILENT;
         }
         try (Socket socket = new Socket()) {
-            socket.connect(resolved, CONNECT_MILLIS);
+            socket.connect(resolved, timeoutMillis);
             return wasCut(socket) ? DialResult.RESET : DialResult.ANSWERED;
         } catch (ConnectException e) { // also for a system's own timeout, which comes much later than ours
             return DialResult.REFUSED;

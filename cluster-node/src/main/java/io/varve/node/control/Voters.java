@@ -3,7 +3,7 @@ package io.varve.node.control;
 
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
-import io.grpc.Channel;
+import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
@@ -39,6 +39,7 @@ public final class Voters implements VoterPort, AutoCloseable {
     private final PeerChannels channels;
     private final Supplier<@Nullable ControllerLoop> here;
     private final long attemptNanos;
+    private final Duration silence;
     private final Map<Integer, HeartbeatLine> lines = new ConcurrentHashMap<>();
     private volatile IntConsumer onBroken = voter -> {}; // volatile: set at the start, read by event loops
     private volatile Consumer<List<Integer>> onChanged =
@@ -51,21 +52,27 @@ public final class Voters implements VoterPort, AutoCloseable {
      */
     public Voters(
             int self, List<Integer> voters, PeerChannels channels, @Nullable ControllerLoop here, Duration attempt) {
-        this(self, () -> voters, channels, () -> here, attempt);
+        this(self, () -> voters, channels, () -> here, attempt, attempt);
     }
 
-    /** The same where both change: then {@link #changed} is to be called. */
+    /**
+     * The same where both change: then {@link #changed} is to be called.
+     *
+     * @param silence how long a voter may leave heartbeats unanswered before they move to a new connection
+     */
     public Voters(
             int self,
             Supplier<List<Integer>> voters,
             PeerChannels channels,
             Supplier<@Nullable ControllerLoop> here,
-            Duration attempt) {
+            Duration attempt,
+            Duration silence) {
         this.self = self;
         this.voters = voters;
         this.channels = channels;
         this.here = here;
         this.attemptNanos = attempt.toNanos();
+        this.silence = silence;
     }
 
     @Override
@@ -100,7 +107,7 @@ public final class Voters implements VoterPort, AutoCloseable {
         if (voter == self && own != null) {
             return own.execute(command).handle((reply, failure) -> VoterAnswer.of(reply, failure, own.hint()));
         }
-        Optional<? extends Channel> channel = channels.channel(voter, Use.CALLS);
+        Optional<ManagedChannel> channel = channels.channel(voter, Use.CALLS);
         if (channel.isEmpty()) {
             return unreachable(voter);
         }
@@ -152,12 +159,20 @@ public final class Voters implements VoterPort, AutoCloseable {
         if (voter == self && own != null) {
             return own.heartbeat(heartbeat).handle((reply, failure) -> VoterAnswer.of(reply, failure, own.hint()));
         }
-        Optional<? extends Channel> channel = channels.channel(voter, Use.CALLS);
+        Optional<ManagedChannel> channel = channels.channel(voter, Use.CALLS);
         if (channel.isEmpty()) {
             return unreachable(voter);
         }
-        return lines.computeIfAbsent(voter, id -> new HeartbeatLine(() -> onBroken.accept(id)))
+        return lines.computeIfAbsent(voter, id -> new HeartbeatLine(silence, answered -> broke(id, answered)))
                 .send(channel.get(), heartbeat);
+    }
+
+    private void broke(int voter, boolean answered) {
+        ControllerLoop own = here.get();
+        if (answered && own != null) {
+            own.voterDisconnected(voter);
+        }
+        onBroken.accept(voter);
     }
 
     private static <T> CompletableFuture<VoterAnswer<T>> unreachable(int voter) {

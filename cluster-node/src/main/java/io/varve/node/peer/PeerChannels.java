@@ -7,6 +7,7 @@ import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.node.config.HostPort;
 import io.varve.transport.ChannelFactory;
+import io.varve.transport.ReconnectingChannel;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -126,7 +127,8 @@ public final class PeerChannels implements AutoCloseable {
             return Optional.empty();
         }
         Kept found = kept.computeIfAbsent(
-                new Key(nodeId, use), key -> new Kept(address, factory.create(address.host(), address.port())));
+                new Key(nodeId, use),
+                key -> new Kept(address, new ReconnectingChannel(factory.create(address.host(), address.port()))));
         hurry(found);
         return Optional.of(found.channel);
     }

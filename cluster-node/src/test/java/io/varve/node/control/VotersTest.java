@@ -4,6 +4,13 @@ package io.varve.node.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.stub.StreamObserver;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.ApplyReply;
@@ -39,15 +46,18 @@ import io.varve.transport.EventLoops;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -189,6 +199,65 @@ class VotersTest {
         }
     }
 
+    @Test
+    void shouldMoveUnansweredHeartbeatsToANewConnection() throws Exception {
+        BlackHole hole = new BlackHole();
+        listener.add(() -> ServerInterceptors.intercept(controller, hole));
+        try (Voters impatient =
+                new Voters(1, () -> List.of(2), channels, () -> null, Duration.ofSeconds(10), Duration.ZERO)) {
+            impatient.onBroken(broken::add);
+            assertThat(get(impatient.heartbeat(2, SIGN))).isInstanceOf(VoterAnswer.Given.class);
+            hole.swallowLastConnection();
+            var lost = impatient.heartbeat(2, SIGN);
+
+            assertThat(get(impatient.heartbeat(2, SIGN))).isInstanceOf(VoterAnswer.Refused.class);
+            assertThat(get(lost)).isInstanceOf(VoterAnswer.Unreachable.class);
+            assertThat(broken).isEmpty();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldRetryACommandThatTimedOutOnANewConnection() throws Exception {
+        BlackHole hole = new BlackHole();
+        listener.add(() -> ServerInterceptors.intercept(controller, hole));
+        assertThat(get(voters.execute(2, COMMAND))).isInstanceOf(VoterAnswer.Given.class);
+        hole.swallowLastConnection();
+
+        try (Voters impatient = new Voters(1, List.of(2), channels, null, Duration.ofSeconds(1))) {
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> get(impatient.execute(2, COMMAND)) instanceof VoterAnswer.Given);
+        }
+    }
+
+    /** Drops every message of one connection. */
+    private static final class BlackHole implements ServerInterceptor {
+        private volatile @Nullable SocketAddress last;
+        private volatile @Nullable SocketAddress swallowed;
+
+        void swallowLastConnection() {
+            swallowed = last;
+        }
+
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            SocketAddress from = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+            last = from;
+            if (Objects.equals(from, swallowed)) {
+                return new ServerCall.Listener<>() {};
+            }
+            return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+                @Override
+                public void onMessage(Q message) {
+                    if (!Objects.equals(from, swallowed)) {
+                        super.onMessage(message);
+                    }
+                }
+            };
+        }
+    }
+
     private static ControllerLoop controllerOfNode2() {
         return ControllerLoop.start(
                 LoopThread.factory(),
@@ -212,7 +281,7 @@ class VotersTest {
 
     @Test
     void shouldTellAProcessThatIsGoneFromOneThatIsThere() throws Exception {
-        NodeDialler dialler = new NodeDialler(1, channels, dials);
+        NodeDialler dialler = new NodeDialler(1, channels, dials, Duration.ofSeconds(10));
         BrokerRef other = new BrokerRef(2, 8);
 
         assertThat(get(dialler.dial(other))).isEqualTo(DialResult.ANSWERED);
@@ -244,7 +313,7 @@ class VotersTest {
             case 9 -> new ReplicaAnswer.Unusable("damaged");
             default -> new ReplicaAnswer.Unreachable();
         }));
-        NodeDialler dialler = new NodeDialler(1, channels, dials);
+        NodeDialler dialler = new NodeDialler(1, channels, dials, Duration.ofSeconds(10));
 
         assertThat(get(dialler.report(new BrokerRef(2, 8), REPLICA))).isEqualTo(has);
         assertThat(get(dialler.report(new BrokerRef(2, 9), REPLICA))).isEqualTo(new ReplicaAnswer.Unusable("damaged"));

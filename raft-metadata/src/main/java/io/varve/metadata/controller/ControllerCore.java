@@ -56,6 +56,7 @@ import java.util.function.Supplier;
 public final class ControllerCore {
 
     private static final long NONE = 0;
+    private static final String GONE = "its peer port refused or did not answer two connection attempts";
 
     // After a comparison that was not made; doubles, because a busy cluster may pass over many.
     private static final long COMPARE_AGAIN_NANOS = 1_000_000_000L;
@@ -107,7 +108,7 @@ public final class ControllerCore {
         this.port = port;
         this.image = image;
         this.liveness = new LivenessRules(contacts, settings.session());
-        this.dialling = new Dialling(brokers, settings.session().toNanos());
+        this.dialling = new Dialling(brokers, settings);
         this.recovery = new BalancedRecovery(brokers);
         this.balance = new LeaderBalance(settings.session().toNanos());
         this.compareNanos = settings.compareInterval().toNanos();
@@ -315,8 +316,12 @@ public final class ControllerCore {
                                 + broker.get().epoch()));
     }
 
-    /** The stream that carried a node's heartbeats is gone: the node may be too. */
+    /**
+     * A heartbeat stream from or to this node was closed, so the node may be gone. An inactive controller remembers it, because
+     * this is how it sees the end of its predecessor.
+     */
     public void onHeartbeatStreamBroken(BrokerRef broker, long nowNanos) {
+        dialling.closed(broker, nowNanos);
         if (activeTerm != NONE && Dialling.isLive(image.get(), broker)) {
             begin(nowNanos);
             dialling.suspect(broker, nowNanos);
@@ -326,7 +331,7 @@ public final class ControllerCore {
     /** What came of a {@link BrokerPort#dial}. */
     public void onDialed(BrokerRef broker, DialResult result, long nowNanos) {
         if (activeTerm != NONE && dialling.dialed(broker, result, nowNanos)) {
-            fence(dialling.gone(image.get()), "its node-to-node port refused twice");
+            fence(dialling.gone(image.get()), GONE);
         }
     }
 
@@ -355,7 +360,7 @@ public final class ControllerCore {
         }
         begin(nowNanos);
         var now = image.get();
-        fence(dialling.gone(now), "its node-to-node port refused twice");
+        fence(dialling.gone(now), GONE);
         fence(liveness.toFence(now, nowNanos), "silent for a session");
         shutdown.retain(now);
         fencedIndex.keySet().removeIf(ref -> notCurrent(now, ref).isPresent());

@@ -12,8 +12,17 @@ public record ControllerSettings(Duration session, Duration compareInterval) {
     public static final ControllerSettings DEFAULT =
             new ControllerSettings(Duration.ofSeconds(3), Duration.ofMinutes(1));
 
+    private static final int DIALS_PER_SESSION = 12;
+    private static final Duration MIN_DIAL_TIMEOUT = Duration.ofMillis(250);
+
     public static ControllerSettings ofSession(Duration session) {
         return new ControllerSettings(session, DEFAULT.compareInterval());
+    }
+
+    /** How long a {@link BrokerPort#dial} waits for an answer. A longer session is taken as a sign of a slower network. */
+    public Duration dialTimeout() {
+        Duration share = session.dividedBy(DIALS_PER_SESSION);
+        return share.compareTo(MIN_DIAL_TIMEOUT) < 0 ? MIN_DIAL_TIMEOUT : share;
     }
 
     /** How often {@link ControllerCore#tick} wants to be called. */

@@ -9,6 +9,6 @@ public enum DialResult {
     REFUSED,
     /** The connection was cut at once. */
     RESET,
-    /** Nothing was heard in time: this proves nothing. */
+    /** There was no answer in time, no route, or no address. By itself this proves nothing. */
     SILENT
 }

@@ -13,8 +13,10 @@ import java.util.Set;
 /**
  * Tells a process that is gone from one that is only silent. *Confined to the controller's loop.*
  *
- * <p>A node whose heartbeats broke off is dialled. Its host refusing twice in a short time proves that nobody is there; an
- * answer or silence proves nothing, and the session decides. Wrong proof does no harm: fencing is always safe.
+ * <p>A node whose heartbeats broke off is dialled. Its process is gone if its host refuses twice in a short time. It is also gone
+ * if its connection was closed and two dials then time out: a killed container closes its connections and takes its address
+ * with it. The kernel of a busy or paused node still answers, and a network partition closes no connection, so the session
+ * decides in both cases. A wrong verdict only costs a failover, because fencing is always safe.
  */
 final class Dialling {
 
@@ -23,15 +25,22 @@ final class Dialling {
     /** A refusal that comes alone is looked into again, but not for ever. */
     private static final int MAX_DIALS = 10;
 
+    /** One timeout may be a lost packet. */
+    private static final int PROOF_TIMEOUTS = 2;
+
     private final BrokerPort port;
-    private final long lostNanos;
+    private final long sessionNanos;
+    private final long timeoutNanos;
     private final Map<BrokerRef, Attempt> attempts = new LinkedHashMap<>();
     private final Set<BrokerRef> gone = new LinkedHashSet<>();
 
-    /** @param lostNanos after so long without a result a dial counts as lost */
-    Dialling(BrokerPort port, long lostNanos) {
+    /** When a node's connection was closed, unless a heartbeat has come since. It survives a change of controller. */
+    private final Map<BrokerRef, Long> closedNanos = new LinkedHashMap<>();
+
+    Dialling(BrokerPort port, ControllerSettings settings) {
         this.port = port;
-        this.lostNanos = lostNanos;
+        this.sessionNanos = settings.session().toNanos();
+        this.timeoutNanos = settings.dialTimeout().toNanos();
     }
 
     /** What is known since the heartbeats broke off. Invariant: at most one dial is under way. */
@@ -44,11 +53,18 @@ final class Dialling {
         int dials;
         boolean refused;
         long refusedNanos;
+        int timeouts;
     }
 
     void clear() {
         attempts.clear();
         gone.clear();
+    }
+
+    /** Notes that a connection with this node was closed. The note counts for one session. */
+    void closed(BrokerRef broker, long nowNanos) {
+        closedNanos.values().removeIf(at -> nowNanos - at > sessionNanos);
+        closedNanos.put(broker, nowNanos);
     }
 
     /** The heartbeats of this node broke off, or nobody knows whether they ever came. */
@@ -57,7 +73,7 @@ final class Dialling {
             return;
         }
         var attempt = attempts.computeIfAbsent(broker, b -> new Attempt());
-        if (attempt.underWay && nowNanos - attempt.sinceNanos < lostNanos) {
+        if (attempt.underWay && nowNanos - attempt.sinceNanos < sessionNanos) {
             attempt.again = attempt.outdated;
             return;
         }
@@ -76,6 +92,7 @@ final class Dialling {
     /** A heartbeat came: whatever was suspected is over. */
     void heard(BrokerRef broker) {
         gone.remove(broker);
+        closedNanos.remove(broker);
         var attempt = attempts.get(broker);
         if (attempt == null) {
             return;
@@ -88,6 +105,7 @@ final class Dialling {
         attempt.again = false;
         attempt.dials = 0;
         attempt.refused = false;
+        attempt.timeouts = 0;
     }
 
     /** Whether this proves that the node is gone. */
@@ -105,17 +123,20 @@ final class Dialling {
             }
             return false;
         }
-        if (result == DialResult.ANSWERED || result == DialResult.SILENT) {
+        boolean silent = result == DialResult.SILENT;
+        if (result == DialResult.ANSWERED || (silent && !timedOutAfterClose(broker, attempt, nowNanos))) {
             // Whoever answers need not be the process of this registration: no sign of life of it.
             attempts.remove(broker);
             return false;
         }
-        if (attempt.refused && nowNanos - attempt.refusedNanos <= PROOF_NANOS) {
+        attempt.timeouts += silent ? 1 : 0;
+        boolean refusedTwice = !silent && attempt.refused && nowNanos - attempt.refusedNanos <= PROOF_NANOS;
+        if (refusedTwice || attempt.timeouts >= PROOF_TIMEOUTS) {
             attempts.remove(broker);
             gone.add(broker);
             return true;
         }
-        attempt.refused = true;
+        attempt.refused = !silent;
         attempt.refusedNanos = nowNanos;
         if (attempt.dials < MAX_DIALS) {
             dial(broker, attempt, nowNanos);
@@ -123,6 +144,12 @@ final class Dialling {
             attempts.remove(broker);
         }
         return false;
+    }
+
+    /** A dial that ended early, for lack of an address, has not given a running node the time to reconnect. */
+    private boolean timedOutAfterClose(BrokerRef broker, Attempt attempt, long nowNanos) {
+        Long closed = closedNanos.get(broker);
+        return closed != null && nowNanos - closed <= sessionNanos && nowNanos - attempt.sinceNanos >= timeoutNanos;
     }
 
     /** Nodes that are proven gone and not fenced yet. Forgets registrations that are over. */

@@ -130,6 +130,11 @@ public final class ControllerLoop implements AutoCloseable {
         loop.post(() -> core.onHeartbeatStreamBroken(broker, loop.nowNanos()));
     }
 
+    /** The stream that carried this node's own heartbeats to a voter was closed, after that voter had answered on it. */
+    public void voterDisconnected(int voter) {
+        quorum.image().broker(voter).ifPresent(broker -> heartbeatsBrokeOff(new BrokerRef(voter, broker.epoch())));
+    }
+
     /** Completes when the command was applied; a refusal by the machine is an answer. */
     public CompletableFuture<ApplyReply> execute(MetadataCommand command) {
         var reply = new CompletableFuture<ApplyReply>();

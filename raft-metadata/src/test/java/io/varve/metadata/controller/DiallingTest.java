@@ -48,6 +48,63 @@ class DiallingTest extends ControllerOverLog {
         assertThat(dialled.stream().filter(ref(3)::equals)).hasSize(10);
     }
 
+    private void timedOut(int id) {
+        now += SETTINGS.dialTimeout().toNanos();
+        dialed(id, DialResult.SILENT);
+    }
+
+    @Test
+    void shouldFenceANodeThatClosedItsConnectionAfterTwoTimeouts() {
+        lead(1);
+        dialed(3, DialResult.ANSWERED);
+
+        core.onHeartbeatStreamBroken(ref(3), now);
+        dialed(3, DialResult.REFUSED); // The container's address outlives its process for a moment.
+        timedOut(3);
+        assertThat(fenced()).isEmpty();
+        timedOut(3);
+
+        assertThat(fenced()).containsExactly(3);
+    }
+
+    @Test
+    void shouldFenceThePreviousControllerWhoseConnectionClosedBeforeTheElection() {
+        core.onHeartbeatStreamBroken(ref(3), now);
+        now += 700 * MS;
+        lead(1);
+
+        timedOut(3);
+        timedOut(3);
+
+        assertThat(fenced()).containsExactly(3);
+    }
+
+    @Test
+    void shouldGiveAWholeSessionToASilentNodeWithoutARecentlyClosedConnection() {
+        core.onHeartbeatStreamBroken(ref(3), now);
+        now += SESSION + 1;
+        lead(1);
+
+        for (int id : List.of(2, 3, 2, 3)) {
+            timedOut(id);
+        }
+
+        assertThat(fenced()).isEmpty();
+    }
+
+    @Test
+    void shouldNotFenceANodeThatCannotBeDialledButSendsAHeartbeat() {
+        lead(1);
+        core.onHeartbeatStreamBroken(ref(3), now);
+        timedOut(3);
+        heartbeat(3);
+        timedOut(3);
+        core.onHeartbeatStreamBroken(ref(3), now);
+        timedOut(3);
+
+        assertThat(fenced()).isEmpty();
+    }
+
     @Test
     void shouldLeaveSilenceToSession() {
         lead(1);
