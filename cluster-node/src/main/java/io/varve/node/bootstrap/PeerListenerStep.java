@@ -7,6 +7,7 @@ import io.varve.node.config.NodeConfig;
 import io.varve.node.config.VoterAddress;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.peer.PeerListener;
+import io.varve.node.peer.StartingServices;
 import io.varve.node.push.PushSettings;
 import io.varve.proto.Release;
 import io.varve.transport.ChannelFactory;
@@ -58,6 +59,7 @@ final class PeerListenerStep implements NodeStep {
         } catch (IOException e) {
             throw Addresses.failure(SETTING, bind, e);
         }
+        StartingServices.of(config.identity().id()).forEach(listener::add);
         ChannelFactory factory = new ChannelFactory(
                 threads.network(),
                 ChannelSettings.forMessagesUpTo(

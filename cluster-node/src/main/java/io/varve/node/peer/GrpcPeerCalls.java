@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.varve.broker.error.BrokerException;
@@ -79,7 +80,7 @@ public final class GrpcPeerCalls implements PeerCalls {
             public void onError(Throwable failure) {
                 response.completeExceptionally(ErrorReasons.fromThrowable(failure)
                         .<RuntimeException>map(BrokerException::new)
-                        .orElseGet(() -> new Unreachable(String.valueOf(failure.getMessage()), failure)));
+                        .orElseGet(() -> unreachable(failure)));
             }
 
             @Override
@@ -88,5 +89,12 @@ public final class GrpcPeerCalls implements PeerCalls {
             }
         });
         return response;
+    }
+
+    /** A node without the method has not acted on the request, so any request may be retried. */
+    private static Unreachable unreachable(Throwable failure) {
+        return Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
+                ? new Unreachable("it is still starting, or runs an older release", null)
+                : new Unreachable(String.valueOf(failure.getMessage()), failure);
     }
 }

@@ -4,12 +4,15 @@ package io.varve.node.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.Message;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.protobuf.services.HealthStatusManager;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.PeerCalls;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.Endpoint;
 import io.varve.metadata.image.FeatureRange;
@@ -17,10 +20,14 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.node.config.HostPort;
 import io.varve.node.peer.PeerChannels.Use;
+import io.varve.proto.internal.v1.ForwardAppendRequest;
+import io.varve.proto.internal.v1.ForwardGroupCallRequest;
+import io.varve.proto.v1.Outcome;
 import io.varve.transport.ChannelFactory;
 import io.varve.transport.ChannelSettings;
 import io.varve.transport.EventLoops;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -36,6 +43,33 @@ class PeerChannelsTest {
     @AfterEach
     void close() {
         loops.close();
+    }
+
+    @Test
+    void shouldLetAClientRetryWhatWasForwardedToAStartingNode() throws Exception {
+        try (PeerListener listener = listener();
+                PeerChannels channels = new PeerChannels(factory, Map.of(1, at(listener)))) {
+            PeerCalls peers = new GrpcPeerCalls(2, node -> channels.channel(node, Use.CALLS));
+            assertRetriable(
+                    peers, ForwardGroupCallRequest.getDefaultInstance(), "still starting, or runs an older release");
+
+            StartingServices.of(1).forEach(listener::add);
+
+            assertRetriable(peers, ForwardGroupCallRequest.getDefaultInstance(), "node 1 is still starting");
+            assertRetriable(peers, ForwardAppendRequest.getDefaultInstance(), "node 1 is still starting");
+        }
+    }
+
+    private static void assertRetriable(PeerCalls peers, Message request, String message) {
+        assertThatThrownBy(() -> peers.forward(
+                                1, request, Message.class, Duration.ofSeconds(30), Outcome.OUTCOME_INDETERMINATE)
+                        .join())
+                .satisfies(failure -> {
+                    var error = BrokerException.errorOf(failure);
+                    assertThat(error.getRetriable()).isTrue();
+                    assertThat(error.getOutcome()).isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
+                    assertThat(error.getMessage()).contains(message);
+                });
     }
 
     @Test
