@@ -16,25 +16,28 @@ import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends entries again whose answer got lost. When a stream breaks, as that to a voter that starts again does, Ratis
- * forgets what was under way on it and goes on behind it, and no heartbeat's answer says that the follower has it. A new
- * leader's first entry is then never committed, and without that it takes no other: with two of three voters there, the
- * quorum stands still for ever.
+ * Resends entries whose reply was lost. When a stream breaks, for example because a voter restarts, Ratis forgets what was in
+ * flight and continues after it, and no heartbeat reply says that the follower has it. A new leader's first entry is then never
+ * committed, and until then the leader accepts no other: with two of three voters up, the quorum would stand still for ever.
  */
-final class RepeatingAppender extends GrpcLogAppender {
+class RepeatingAppender extends GrpcLogAppender {
 
-    /** An answer is no longer awaited a moment before it counts. */
+    /** Ratis stops counting a request as pending shortly before it records the reply. */
     private static final long MOMENT_MILLIS = 100;
 
+    private static final long NONE = Long.MAX_VALUE;
+
+    // Volatile: the appender's thread sets it, and the thread of a reply clears it.
+    private volatile long firstUnanswered = NONE;
+
     // Used by the appender's own thread only.
-    private long firstUnanswered = Long.MAX_VALUE;
     private Timestamp sent = Timestamp.currentTime();
 
-    private RepeatingAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
+    RepeatingAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
         super(server, leader, follower);
     }
 
-    /** Called with the lock that guards the follower's next index. */
+    /** Called with the appender's lock. */
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
             throws RaftLogIOException {
@@ -43,10 +46,11 @@ final class RepeatingAppender extends GrpcLogAppender {
         if (again < follower.getNextIndex() && !hasPendingDataRequests() && hasAnsweredSince(follower)) {
             follower.setNextIndex(again);
         }
-        var request = super.newAppendEntriesRequest(callId, heartbeat);
+        var request = consistentRequest(callId, heartbeat);
         if (request != null && request.getEntriesCount() > 0) {
             long first = request.getEntries(0).getIndex();
-            if (first < firstUnanswered || firstUnanswered <= follower.getMatchIndex()) {
+            long unanswered = firstUnanswered;
+            if (first < unanswered || unanswered <= follower.getMatchIndex()) {
                 firstUnanswered = first;
             }
             sent = Timestamp.currentTime();
@@ -54,7 +58,39 @@ final class RepeatingAppender extends GrpcLogAppender {
         return request;
     }
 
-    /** One that is down gets nothing but signs of life. */
+    /**
+     * A late reply raises the next index without the lock, and Ratis reads that index twice for one request. If the two differ, it
+     * throws and replaces the appender, but goes on counting the old one's acknowledgements: the follower would be missing from every
+     * majority of this term. Such a request is built again instead.
+     */
+    private @Nullable AppendEntriesRequestProto consistentRequest(long callId, boolean heartbeat)
+            throws RaftLogIOException {
+        while (true) {
+            long next = getFollower().getNextIndex();
+            try {
+                var request = super.newAppendEntriesRequest(callId, heartbeat);
+                if (getFollower().getNextIndex() == next) {
+                    return request;
+                }
+            } catch (IllegalStateException e) {
+                if (getFollower().getNextIndex() == next) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /**
+     * A refusal is a reply too, and it says where to continue. A follower refuses entries that it has already committed, so resending
+     * them would never end, and it would get none of the later ones.
+     */
+    @Override
+    protected long getNextIndexForInconsistency(long requestFirstIndex, long replyNextIndex) {
+        firstUnanswered = NONE;
+        return super.getNextIndexForInconsistency(requestFirstIndex, replyNextIndex);
+    }
+
+    /** A follower that is down gets only heartbeats. */
     private boolean hasAnsweredSince(FollowerInfo follower) {
         long millis = sent.elapsedTimeMs();
         return millis > MOMENT_MILLIS && follower.getLastRpcResponseTime().elapsedTimeMs() < millis;
