@@ -57,6 +57,7 @@ public final class RatisQuorum implements MetadataQuorum {
     // the order.
     private final Executor submitter = BoundedPool.of("raft-submit", 1, MOST_WAITING);
     private final Watchdog watchdog;
+    private final VoterConnections connections;
     private final RatisShutdown shutdown;
     private final AppendFilter filter;
     // Volatile: closed by any thread, read by all.
@@ -71,6 +72,7 @@ public final class RatisQuorum implements MetadataQuorum {
         this.shutdown = parts.shutdown();
         this.filter = parts.filter();
         this.watchdog = new Watchdog(new Division(), tuning.snapshotInterval());
+        this.connections = new VoterConnections(server, group);
     }
 
     record Parts(
@@ -284,6 +286,7 @@ public final class RatisQuorum implements MetadataQuorum {
     private void end(boolean tidily) {
         closed = true;
         watchdog.close();
+        connections.close();
         stateMachine.expectClose();
         try {
             if (tidily && stateMachine.snapshotImageIndex() < image().index()) {

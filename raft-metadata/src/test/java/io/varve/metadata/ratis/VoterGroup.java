@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntUnaryOperator;
 
 /** Several real voters in this process, by their node ids, each in a directory of its own. */
 final class VoterGroup implements AutoCloseable {
@@ -27,9 +28,17 @@ final class VoterGroup implements AutoCloseable {
 
     /** Formats, does not start. */
     VoterGroup(Path directory, int count, RaftSettings.Tuning tuning) throws IOException {
+        this(directory, count, tuning, port -> port);
+    }
+
+    /** @param route gives the port at which the others reach a voter that listens on the given one */
+    VoterGroup(Path directory, int count, RaftSettings.Tuning tuning, IntUnaryOperator route) throws IOException {
+        var bound = new TreeMap<Integer, Integer>();
         var voters = new ArrayList<RaftSettings.Voter>();
         for (int id = 1; id <= count; id++) {
-            voters.add(new RaftSettings.Voter(id, World.uuid("dir" + id), "127.0.0.1", Voter.freePort()));
+            int port = Voter.freePort();
+            bound.put(id, port);
+            voters.add(new RaftSettings.Voter(id, World.uuid("dir" + id), "127.0.0.1", route.applyAsInt(port)));
         }
         var ids = voters.stream()
                 .map(v -> new VoterId(v.nodeId(), v.directoryId()))
@@ -38,7 +47,10 @@ final class VoterGroup implements AutoCloseable {
             var identity = new RaftIdentity(World.uuid("cluster"), v.nodeId(), v.directoryId());
             var root = directory.resolve("node" + v.nodeId());
             RaftDirectory.format(root, identity, ids);
-            settings.put(v.nodeId(), new RaftSettings(identity, root, v.host(), v.port(), voters, tuning));
+            settings.put(
+                    v.nodeId(),
+                    new RaftSettings(
+                            identity, root, v.host(), Objects.requireNonNull(bound.get(v.nodeId())), voters, tuning));
         }
     }
 

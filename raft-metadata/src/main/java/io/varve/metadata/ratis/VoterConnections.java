@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.metadata.ratis;
+
+import io.varve.metadata.runtime.SteadyTimer;
+import io.varve.metadata.runtime.TaskWatch;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replaces connections to other voters that have gone silent. Ratis has no keepalive and retries on the same connection until the
+ * kernel gives it up, which takes about 15 minutes. A connection is replaced when it has been of no use for some seconds although the
+ * voter's port accepts a new one. <i>Thread-safe.</i>
+ */
+final class VoterConnections implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(VoterConnections.class);
+
+    private static final Duration PERIOD = Duration.ofSeconds(1);
+    private static final int FIRST_LIMIT = 4;
+    private static final int MAX_LIMIT = 32;
+    private static final long SILENT_MILLIS = 1_000;
+    private static final int CONNECT_MILLIS = 500;
+
+    private final RaftServer server;
+    private final RaftGroupId group;
+
+    /** It has its own thread, because Ratis waits up to six seconds for the old connections to close. */
+    private final SteadyTimer timer = new SteadyTimer("raft-connections", TaskWatch.NONE);
+
+    private Map<RaftPeerId, Stall> stalls = Map.of(); // Confined to the timer.
+
+    /**
+     * A voter that is stalled at this commit index.
+     *
+     * @param checks since the stall began, or since its connections were replaced
+     * @param limit after how many checks they are replaced; it doubles each time, so that a slow handshake can finish
+     */
+    private record Stall(long commitIndex, int checks, int limit) {}
+
+    VoterConnections(RaftServer server, RaftGroupId group) {
+        this.server = server;
+        this.group = group;
+        timer.every("checking the connections to other voters", PERIOD, this::check);
+    }
+
+    private void check() {
+        RaftServer.Division division;
+        try {
+            division = server.getDivision(group);
+        } catch (IOException e) {
+            return; // The watchdog reports a division that is gone.
+        }
+        if (!division.getInfo().isAlive()) {
+            return;
+        }
+        Map<RaftPeerId, Stall> next = new HashMap<>();
+        for (RaftPeer peer : division.getGroup().getPeers()) {
+            long commitIndex = commitIndex(division, peer);
+            if (peer.getId().equals(division.getId()) || !isStalled(division, peer, commitIndex)) {
+                continue;
+            }
+            Stall before = stalls.get(peer.getId());
+            Stall stall = before != null && before.commitIndex() == commitIndex
+                    ? new Stall(commitIndex, before.checks() + 1, before.limit())
+                    : new Stall(commitIndex, 1, FIRST_LIMIT);
+            if (stall.checks() >= stall.limit() && accepts(peer.getAddress()) && !timer.isShutdown()) {
+                LOG.debug("voter {} makes no progress, so its connections are replaced", peer.getId());
+                server.getServerRpc().handleException(peer.getId(), new IOException("no progress"), true);
+                stall = new Stall(commitIndex, 0, Math.min(MAX_LIMIT, 2 * stall.limit()));
+            }
+            next.put(peer.getId(), stall);
+        }
+        stalls = next;
+    }
+
+    /**
+     * Votes, heartbeats and entries can be lost separately. A follower behind the log's start gets a snapshot, which may take long
+     * and shows as no progress.
+     */
+    private static boolean isStalled(RaftServer.Division division, RaftPeer peer, long commitIndex) {
+        var info = division.getInfo();
+        if (!info.isLeader()) {
+            return info.getLeaderId() == null;
+        }
+        var log = division.getRaftLog();
+        return (commitIndex >= log.getStartIndex() && commitIndex < log.getFlushIndex())
+                || info.getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+                        .anyMatch(follower ->
+                                follower.getId().getId().equals(peer.getId().toByteString())
+                                        && follower.getLastRpcElapsedTimeMs() > SILENT_MILLIS);
+    }
+
+    private static long commitIndex(RaftServer.Division division, RaftPeer peer) {
+        return division.getCommitInfos().stream()
+                .filter(info -> info.getServer().getId().equals(peer.getId().toByteString()))
+                .mapToLong(CommitInfoProto::getCommitIndex)
+                .findFirst()
+                .orElse(-1);
+    }
+
+    private static boolean accepts(String address) {
+        int colon = address.lastIndexOf(':');
+        try (Socket socket = new Socket()) {
+            socket.connect(
+                    new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
+                    CONNECT_MILLIS);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    @Override
+    public void close() {
+        timer.shutdownNow();
+    }
+}
