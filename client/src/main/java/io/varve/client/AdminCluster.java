@@ -68,6 +68,31 @@ public interface AdminCluster {
         throw unsupported("transferLeaders");
     }
 
+    /** Asks the replicas of a partition without a leader what they have. Fails with ELECTION_NOT_NEEDED if it has a leader. */
+    default CompletableFuture<RecoveryPlan> planRecovery(TopicPartition partition) {
+        throw unsupported("planRecovery");
+    }
+
+    /**
+     * Runs an unclean election, which <b>may lose acknowledged records permanently</b>. Fails with INVALID_UPDATE_VERSION if the
+     * partition or the node's log has changed since the plan, and with ELIGIBLE_LEADERS_NOT_AVAILABLE if the node cannot lead.
+     *
+     * @param nodeId the node that becomes the leader
+     */
+    default CompletableFuture<Void> recoverPartition(RecoveryPlan plan, int nodeId) {
+        throw unsupported("recoverPartition");
+    }
+
+    /** The first 10,000 data-loss notices that no operator has acknowledged, ordered by topic and partition. */
+    default CompletableFuture<List<DataLossNotice>> listDataLoss() {
+        throw unsupported("listDataLoss");
+    }
+
+    /** Removes the data-loss notices of up to 1000 partitions, and returns them. A partition without a notice is skipped. */
+    default CompletableFuture<List<DataLossNotice>> acknowledgeDataLoss(Collection<TopicPartition> partitions) {
+        throw unsupported("acknowledgeDataLoss");
+    }
+
     /** What is the matter with a topic and its partitions. Fails if it is not there. */
     default CompletableFuture<Explanation> explainTopic(String topic) {
         throw unsupported("explainTopic");

@@ -22,6 +22,7 @@ public record AdminOperations(
         ConfigAdmin configs,
         PlacementAdmin placement,
         ClusterAdmin cluster,
+        RecoveryAdmin recovery,
         SecurityAdmin security,
         MetadataQueries metadata) {
 
@@ -39,6 +40,7 @@ public record AdminOperations(
                 new ConfigAdmin(context),
                 new PlacementAdmin(context),
                 new ClusterAdmin(context, partitions),
+                new RecoveryAdmin(context),
                 new SecurityAdmin(context, access),
                 new MetadataQueries(context));
     }

@@ -12,8 +12,14 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "cluster",
         aliases = "clusters",
-        description = "Show how the cluster is, restart it, end its upgrade.",
-        subcommands = {ClusterStatus.class, HealthCommand.class, ClusterRestart.class, ClusterUpgrade.class})
+        description = "Check, restart or upgrade the cluster, and acknowledge data loss.",
+        subcommands = {
+            ClusterStatus.class,
+            HealthCommand.class,
+            ClusterRestart.class,
+            ClusterUpgrade.class,
+            ClusterAcknowledge.class
+        })
 public final class ClusterCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;

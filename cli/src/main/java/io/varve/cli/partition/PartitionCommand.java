@@ -12,13 +12,14 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "partition",
         aliases = "partitions",
-        description = "Show partitions, and move their replicas and leaders.",
+        description = "Show partitions, move their replicas and leaders, and recover offline ones.",
         subcommands = {
             PartitionList.class,
             PartitionShow.class,
             TransferLeader.class,
             ElectPreferred.class,
-            PartitionMove.class
+            PartitionMove.class,
+            PartitionRecover.class
         })
 public final class PartitionCommand implements Callable<Integer> {
     @Spec

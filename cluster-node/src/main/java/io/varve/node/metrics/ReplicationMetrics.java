@@ -73,6 +73,15 @@ public final class ReplicationMetrics implements MultiCollector {
                 "varve.partitions.under.min.isr",
                 "partitions led by this node with fewer replicas in sync than min.insync.replicas: acks=all waits",
                 () -> count(p -> leads(p) && p.isr().size() < p.effectiveMinIsr()));
+        gauge(
+                registry,
+                "varve.partitions.data.loss",
+                "partitions with an unacknowledged data-loss notice, reported by the active controller",
+                () -> controls.getAsBoolean()
+                        ? image.get().topics().all().stream()
+                                .mapToInt(topic -> topic.dataLoss().size())
+                                .sum()
+                        : 0);
         FunctionCounter.builder("varve.unclean.elections", partitions, NodePartitions::uncleanElections)
                 .description("times that this node began to lead a partition of which acknowledged records may be lost")
                 .register(registry);

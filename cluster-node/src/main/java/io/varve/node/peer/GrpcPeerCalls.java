@@ -16,6 +16,7 @@ import io.varve.proto.internal.v1.ForwardServiceGrpc;
 import io.varve.proto.internal.v1.GroupForwardServiceGrpc;
 import io.varve.proto.internal.v1.InspectionServiceGrpc;
 import io.varve.proto.internal.v1.RefusalServiceGrpc;
+import io.varve.proto.internal.v1.ReplicaServiceGrpc;
 import io.varve.proto.internal.v1.SettingsServiceGrpc;
 import io.varve.proto.internal.v1.VoteServiceGrpc;
 import java.time.Duration;
@@ -35,6 +36,7 @@ public final class GrpcPeerCalls implements PeerCalls {
                     ForwardServiceGrpc.getServiceDescriptor(),
                     GroupForwardServiceGrpc.getServiceDescriptor(),
                     InspectionServiceGrpc.getServiceDescriptor(),
+                    ReplicaServiceGrpc.getServiceDescriptor(),
                     SettingsServiceGrpc.getServiceDescriptor(),
                     RefusalServiceGrpc.getServiceDescriptor(),
                     CertificateServiceGrpc.getServiceDescriptor(),

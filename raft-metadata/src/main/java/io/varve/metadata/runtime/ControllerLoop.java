@@ -173,7 +173,7 @@ public final class ControllerLoop implements AutoCloseable {
 
         @Override
         public void submit(MetadataCommand command, Completion completion) {
-            var unused = quorum.submit(command)
+            var unused = quorum.submit(command.nowMillis() == 0 ? command.at(loop.nowMillis()) : command)
                     .whenComplete((reply, failure) -> loop.post(() -> answer(completion, reply, failure)));
         }
 

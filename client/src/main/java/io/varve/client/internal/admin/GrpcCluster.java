@@ -3,6 +3,7 @@ package io.varve.client.internal.admin;
 
 import io.varve.client.AdminCluster;
 import io.varve.client.ClusterHealth;
+import io.varve.client.DataLossNotice;
 import io.varve.client.ElectionResult;
 import io.varve.client.Explanation;
 import io.varve.client.Listed;
@@ -10,10 +11,12 @@ import io.varve.client.NodeDescription;
 import io.varve.client.PartitionListing;
 import io.varve.client.PartitionQuery;
 import io.varve.client.QuorumDescription;
+import io.varve.client.RecoveryPlan;
 import io.varve.client.ReplicationDescription;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.messages.ClusterMessages;
+import io.varve.proto.v1.AcknowledgeDataLossRequest;
 import io.varve.proto.v1.ChangeVotersRequest;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.DescribePartitionResponse;
@@ -109,6 +112,36 @@ final class GrpcCluster implements AdminCluster {
 
     private CompletableFuture<List<ElectionResult>> elect(ElectLeadersRequest.Builder request) {
         return context.toUser(messages.electLeaders(request.build()), ClusterAnswers::elections);
+    }
+
+    @Override
+    public CompletableFuture<RecoveryPlan> planRecovery(TopicPartition partition) {
+        return context.toUser(
+                messages.planRecovery(List.of(partition)), answer -> RecoveryAnswers.plan(answer.getPlans(0)));
+    }
+
+    @Override
+    public CompletableFuture<Void> recoverPartition(RecoveryPlan plan, int nodeId) {
+        return context.toUser(messages.recoverPartitions(List.of(RecoveryAnswers.request(plan, nodeId)))
+                .thenAccept(answer -> RecoveryAnswers.requireElected(answer.getResults(0))));
+    }
+
+    @Override
+    public CompletableFuture<List<DataLossNotice>> listDataLoss() {
+        return context.toUser(messages.listDataLoss(), answer -> RecoveryAnswers.notices(answer.getNoticesList()));
+    }
+
+    @Override
+    public CompletableFuture<List<DataLossNotice>> acknowledgeDataLoss(Collection<TopicPartition> partitions) {
+        if (partitions.isEmpty()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        var request = AcknowledgeDataLossRequest.newBuilder();
+        partitions.forEach(
+                one -> request.addSelectorsBuilder().setTopic(one.topic()).setPartition(one.partition()));
+        return context.toUser(
+                messages.acknowledgeDataLoss(request.build()),
+                answer -> RecoveryAnswers.notices(answer.getNoticesList()));
     }
 
     @Override

@@ -3,6 +3,8 @@ package io.varve.client.internal.messages;
 
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
+import io.varve.proto.v1.AcknowledgeDataLossRequest;
+import io.varve.proto.v1.AcknowledgeDataLossResponse;
 import io.varve.proto.v1.ChangeVotersRequest;
 import io.varve.proto.v1.ChangeVotersResponse;
 import io.varve.proto.v1.ClusterServiceGrpc;
@@ -16,13 +18,22 @@ import io.varve.proto.v1.ElectLeadersRequest;
 import io.varve.proto.v1.ElectLeadersResponse;
 import io.varve.proto.v1.ExplainRequest;
 import io.varve.proto.v1.ExplainResponse;
+import io.varve.proto.v1.ListDataLossRequest;
+import io.varve.proto.v1.ListDataLossResponse;
 import io.varve.proto.v1.ListNodesRequest;
 import io.varve.proto.v1.ListNodesResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.ListPartitionsResponse;
+import io.varve.proto.v1.PartitionRecovery;
+import io.varve.proto.v1.PlanRecoveryRequest;
+import io.varve.proto.v1.PlanRecoveryResponse;
 import io.varve.proto.v1.QuorumServiceGrpc;
 import io.varve.proto.v1.RaiseFeatureLevelRequest;
 import io.varve.proto.v1.RaiseFeatureLevelResponse;
+import io.varve.proto.v1.RecoverPartitionsRequest;
+import io.varve.proto.v1.RecoverPartitionsResponse;
+import io.varve.proto.v1.RecoveryServiceGrpc;
+import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 
 /** The calls of the cluster service that operators make, see {@code cluster_service.proto}. <i>Thread-safe.</i> */
@@ -90,6 +101,29 @@ public final class ClusterMessages {
 
     public CompletableFuture<ElectLeadersResponse> electLeaders(ElectLeadersRequest request) {
         return calls.change(ClusterServiceGrpc.getElectLeadersMethod(), request);
+    }
+
+    public CompletableFuture<PlanRecoveryResponse> planRecovery(Collection<TopicPartition> partitions) {
+        var request = PlanRecoveryRequest.newBuilder();
+        partitions.forEach(
+                one -> request.addPartitionsBuilder().setTopic(one.topic()).setPartition(one.partition()));
+        return calls.question(RecoveryServiceGrpc.getPlanRecoveryMethod(), request.build());
+    }
+
+    public CompletableFuture<RecoverPartitionsResponse> recoverPartitions(Collection<PartitionRecovery> partitions) {
+        return calls.change(
+                RecoveryServiceGrpc.getRecoverPartitionsMethod(),
+                RecoverPartitionsRequest.newBuilder()
+                        .addAllPartitions(partitions)
+                        .build());
+    }
+
+    public CompletableFuture<ListDataLossResponse> listDataLoss() {
+        return calls.question(RecoveryServiceGrpc.getListDataLossMethod(), ListDataLossRequest.getDefaultInstance());
+    }
+
+    public CompletableFuture<AcknowledgeDataLossResponse> acknowledgeDataLoss(AcknowledgeDataLossRequest request) {
+        return calls.change(RecoveryServiceGrpc.getAcknowledgeDataLossMethod(), request);
     }
 
     public CompletableFuture<ExplainResponse> explain(ExplainRequest request) {

@@ -12,6 +12,7 @@ import io.varve.broker.admin.ConfigAdmin;
 import io.varve.broker.admin.MetadataQueries;
 import io.varve.broker.admin.MetadataWatchers;
 import io.varve.broker.admin.PlacementAdmin;
+import io.varve.broker.admin.RecoveryAdmin;
 import io.varve.broker.admin.SecurityAdmin;
 import io.varve.broker.admin.TopicAdmin;
 import io.varve.broker.group.GroupOperations;
@@ -24,6 +25,7 @@ import io.varve.proto.v1.GroupServiceGrpc;
 import io.varve.proto.v1.MetadataServiceGrpc;
 import io.varve.proto.v1.PlacementServiceGrpc;
 import io.varve.proto.v1.QuorumServiceGrpc;
+import io.varve.proto.v1.RecoveryServiceGrpc;
 import io.varve.proto.v1.SecurityServiceGrpc;
 import io.varve.proto.v1.SessionRequest;
 import io.varve.proto.v1.SessionResponse;
@@ -60,6 +62,7 @@ public final class ControlServices implements AutoCloseable {
                 clusterService(),
                 placementService(),
                 quorumService(),
+                recoveryService(),
                 securityService(),
                 metadataService(),
                 groupService());
@@ -113,6 +116,15 @@ public final class ControlServices implements AutoCloseable {
     private BindableService quorumService() {
         return new ServiceBinder(QuorumServiceGrpc.getServiceDescriptor(), replies)
                 .async(QuorumServiceGrpc.getChangeVotersMethod(), broker.admin().cluster()::changeVoters);
+    }
+
+    private BindableService recoveryService() {
+        RecoveryAdmin recovery = broker.admin().recovery();
+        return new ServiceBinder(RecoveryServiceGrpc.getServiceDescriptor(), replies)
+                .async(RecoveryServiceGrpc.getPlanRecoveryMethod(), recovery::planRecovery)
+                .async(RecoveryServiceGrpc.getRecoverPartitionsMethod(), recovery::recoverPartitions)
+                .sync(RecoveryServiceGrpc.getListDataLossMethod(), recovery::listDataLoss)
+                .async(RecoveryServiceGrpc.getAcknowledgeDataLossMethod(), recovery::acknowledgeDataLoss);
     }
 
     private BindableService securityService() {

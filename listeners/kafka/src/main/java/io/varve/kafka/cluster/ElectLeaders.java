@@ -2,15 +2,20 @@
 package io.varve.kafka.cluster;
 
 import io.varve.broker.Broker;
+import io.varve.broker.admin.AdminErrors;
+import io.varve.broker.admin.Authorized;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
-import io.varve.proto.v1.ElectionResult;
+import io.varve.proto.v1.Error;
 import io.varve.proto.v1.PartitionElection;
+import io.varve.proto.v1.PartitionRecovery;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.ElectLeadersResponseData;
@@ -18,68 +23,95 @@ import org.apache.kafka.common.message.ElectLeadersResponseData.PartitionResult;
 import org.apache.kafka.common.message.ElectLeadersResponseData.ReplicaElectionResult;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Elects the preferred leaders of partitions. */
+/** Elects preferred leaders, or from version 1 on, unclean leaders for partitions that have none. */
 public record ElectLeaders(Broker broker) implements Handler<ElectLeadersRequestData> {
-    private static final String UNCLEAN =
-            "only preferred leaders are elected on demand: unclean.leader.election.enable of the topic decides about others";
+
+    private record Outcome(String topic, int partition, Error error) {}
 
     @Override
     public void handle(Call call, ElectLeadersRequestData request) {
-        var elect = broker.admin().placement().preferredElections(call.caller());
-        if (request.electionType() != ElectionType.PREFERRED.value) {
-            boolean unclean = request.electionType() == ElectionType.UNCLEAN.value;
-            call.answer(new ElectLeadersResponseData()
-                    .setErrorCode((unclean ? Errors.NONE : Errors.INVALID_REQUEST).code())
-                    .setReplicaElectionResults(refused(request)));
+        if (request.electionType() == ElectionType.UNCLEAN.value) {
+            elect(
+                    call,
+                    request,
+                    broker.admin().recovery().uncleanElections(call.caller()),
+                    (topic, partition) -> PartitionRecovery.newBuilder()
+                            .setTopic(topic)
+                            .setPartition(partition)
+                            .build(),
+                    result -> new Outcome(result.getTopic(), result.getPartition(), result.getError()));
             return;
         }
-        List<PartitionElection> wanted = new ArrayList<>();
-        if (request.topicPartitions() != null) { // null means all partitions
+        var preferred = broker.admin().placement().preferredElections(call.caller());
+        if (request.electionType() != ElectionType.PREFERRED.value) {
+            call.answer(unknownType(request));
+            return;
+        }
+        elect(
+                call,
+                request,
+                preferred,
+                (topic, partition) -> PartitionElection.newBuilder()
+                        .setTopic(topic)
+                        .setPartition(partition)
+                        .build(),
+                result -> new Outcome(result.getTopic(), result.getPartition(), result.getError()));
+    }
+
+    private static <I, R> void elect(
+            Call call,
+            ElectLeadersRequestData request,
+            Authorized<List<I>, List<R>> elections,
+            BiFunction<String, Integer, I> item,
+            Function<R, Outcome> outcome) {
+        List<I> wanted = named(request, item);
+        boolean all = request.topicPartitions() == null;
+        if (wanted.isEmpty() && !all) {
+            call.answer(new ElectLeadersResponseData());
+            return;
+        }
+        // As in Kafka, the response to a request for all partitions omits those that needed no election.
+        call.answer(elections
+                .submit(wanted)
+                .thenApply(results -> response(results.stream()
+                        .map(outcome)
+                        .filter(one -> !all || Codes.code(one.error()) != Errors.ELECTION_NOT_NEEDED.code())
+                        .toList())));
+    }
+
+    private static <I> List<I> named(ElectLeadersRequestData request, BiFunction<String, Integer, I> item) {
+        List<I> items = new ArrayList<>();
+        if (request.topicPartitions() != null) {
             request.topicPartitions()
-                    .forEach(topic -> topic.partitions()
-                            .forEach(partition -> wanted.add(PartitionElection.newBuilder()
-                                    .setTopic(topic.topic())
-                                    .setPartition(partition)
-                                    .build())));
-            if (wanted.isEmpty()) {
-                call.answer(new ElectLeadersResponseData());
-                return;
-            }
+                    .forEach(topic ->
+                            topic.partitions().forEach(partition -> items.add(item.apply(topic.topic(), partition))));
         }
-        call.answer(elect.submit(wanted)
-                .thenApply(done -> new ElectLeadersResponseData().setReplicaElectionResults(byTopic(done))));
+        return items;
     }
 
-    /** Kafka's tools look for the reason in each partition. A request for all partitions fails as a whole. */
-    private static List<ReplicaElectionResult> refused(ElectLeadersRequestData request) {
-        if (request.topicPartitions() == null) {
-            throw Errors.INVALID_REQUEST.exception(UNCLEAN);
-        }
-        return request.topicPartitions().stream()
-                .map(topic -> new ReplicaElectionResult()
-                        .setTopic(topic.topic())
-                        .setPartitionResult(topic.partitions().stream()
-                                .map(partition -> new PartitionResult()
-                                        .setPartitionId(partition)
-                                        .setErrorCode(Errors.INVALID_REQUEST.code())
-                                        .setErrorMessage(UNCLEAN))
-                                .toList()))
-                .toList();
+    /** Kafka's tools look for the reason in each partition. */
+    private static ElectLeadersResponseData unknownType(ElectLeadersRequestData request) {
+        Error error = AdminErrors.invalid("the election type is %d, but must be 0 (preferred) or 1 (unclean)"
+                        .formatted(request.electionType()))
+                .error();
+        return response(named(request, (topic, partition) -> new Outcome(topic, partition, error)))
+                .setErrorCode(Errors.INVALID_REQUEST.code());
     }
 
-    private static List<ReplicaElectionResult> byTopic(List<ElectionResult> results) {
+    private static ElectLeadersResponseData response(List<Outcome> outcomes) {
         Map<String, List<PartitionResult>> topics = new TreeMap<>();
-        for (ElectionResult result : results) {
+        for (Outcome outcome : outcomes) {
             PartitionResult answer = new PartitionResult()
-                    .setPartitionId(result.getPartition())
-                    .setErrorCode(Codes.code(result.getError()))
-                    .setErrorMessage(Codes.message(result.getError()));
-            topics.computeIfAbsent(result.getTopic(), topic -> new ArrayList<>())
-                    .add(answer);
+                    .setPartitionId(outcome.partition())
+                    .setErrorCode(Codes.code(outcome.error()))
+                    .setErrorMessage(Codes.message(outcome.error()));
+            topics.computeIfAbsent(outcome.topic(), topic -> new ArrayList<>()).add(answer);
         }
-        return topics.entrySet().stream()
-                .map(topic ->
-                        new ReplicaElectionResult().setTopic(topic.getKey()).setPartitionResult(topic.getValue()))
-                .toList();
+        return new ElectLeadersResponseData()
+                .setReplicaElectionResults(topics.entrySet().stream()
+                        .map(topic -> new ReplicaElectionResult()
+                                .setTopic(topic.getKey())
+                                .setPartitionResult(topic.getValue()))
+                        .toList());
     }
 }

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.cluster;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.ConnectionOptions;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.OutputOptions;
+import io.varve.cli.PartitionName;
+import io.varve.cli.ProtoJson;
+import io.varve.cli.Table;
+import io.varve.cli.Units;
+import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.ClusterMessages;
+import io.varve.proto.v1.AcknowledgeDataLossRequest;
+import io.varve.proto.v1.AcknowledgeDataLossResponse;
+import io.varve.proto.v1.DataLossNotice;
+import io.varve.proto.v1.ListDataLossResponse;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "acknowledge",
+        aliases = "ack",
+        description = "Clear the data-loss notices that unclean elections have left. Without arguments, list them.")
+final class ClusterAcknowledge implements Callable<Integer> {
+    private final Console console;
+
+    @Mixin
+    private ConnectionOptions connection = new ConnectionOptions();
+
+    @Mixin
+    private OutputOptions output = new OutputOptions();
+
+    @Parameters(
+            paramLabel = "TOPIC[/PARTITION]",
+            arity = "0..*",
+            converter = PartitionName.Converter.class,
+            description = "Partitions, or topics for all of their partitions.")
+    private List<PartitionName> names = List.of();
+
+    @Option(names = "--all", description = "Clear every data-loss notice.")
+    private boolean all;
+
+    ClusterAcknowledge(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        if (all && !names.isEmpty()) {
+            throw CommandFailure.usage(
+                    "--all cannot be combined with " + names.get(0), "give either partitions or --all");
+        }
+        try (VarveClient client = connection.client(console)) {
+            ClusterMessages admin = AdminMessages.of(client).clusterMessages();
+            console.println(all || !names.isEmpty() ? acknowledge(admin) : list(admin));
+        }
+        return ExitStatus.OK.code();
+    }
+
+    private String list(ClusterMessages admin) {
+        ListDataLossResponse answer =
+                connection.ask(console, () -> admin.listDataLoss().join());
+        if (output.json()) {
+            return ProtoJson.of(answer);
+        }
+        return answer.getTotal() == 0
+                ? "There are no data-loss notices."
+                : table(answer.getNoticesList()) + "\nTo clear " + count(answer.getTotal())
+                        + ", run `varve cluster acknowledge --all`, or name partitions.";
+    }
+
+    private String acknowledge(ClusterMessages admin) {
+        var request = AcknowledgeDataLossRequest.newBuilder().setAll(all);
+        for (PartitionName name : names) {
+            name.partition()
+                    .ifPresentOrElse(
+                            partition -> request.addSelectorsBuilder()
+                                    .setTopic(name.topic())
+                                    .setPartition(partition),
+                            () -> request.addSelectorsBuilder().setTopic(name.topic()));
+        }
+        AcknowledgeDataLossResponse answer = connection.ask(
+                console, () -> admin.acknowledgeDataLoss(request.build()).join());
+        if (output.json()) {
+            return ProtoJson.of(answer);
+        }
+        return answer.getTotal() == 0
+                ? "There was no data-loss notice to clear."
+                : table(answer.getNoticesList()) + "\nCleared " + count(answer.getTotal()) + ".";
+    }
+
+    private static String count(int notices) {
+        return Units.grouped(notices) + (notices == 1 ? " notice" : " notices");
+    }
+
+    private static String table(List<DataLossNotice> notices) {
+        Table table = new Table(
+                "PARTITION", "TIME", ">LEADER", ">ELECTIONS", ">CONTINUED-AT", ">AT-RISK-FROM", ">KNOWN-LOST");
+        for (DataLossNotice notice : notices) {
+            table.row(
+                    notice.getTopic() + "/" + notice.getPartition(),
+                    Instant.ofEpochMilli(notice.getTimeMs()).truncatedTo(ChronoUnit.SECONDS),
+                    notice.getLeader(),
+                    notice.getElections(),
+                    notice.getLogEndOffset(),
+                    notice.getFirstOffsetAtRisk(),
+                    notice.getKnownLostRecords());
+        }
+        return table.render();
+    }
+}

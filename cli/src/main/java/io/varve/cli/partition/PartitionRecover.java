@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.partition;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.Confirmation;
+import io.varve.cli.ConnectionOptions;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.Failures;
+import io.varve.cli.ItemFailures;
+import io.varve.cli.OutputOptions;
+import io.varve.cli.PartitionName;
+import io.varve.cli.ProtoJson;
+import io.varve.client.TopicPartition;
+import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.ClusterMessages;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.ListPartitionsRequest;
+import io.varve.proto.v1.ListPartitionsResponse;
+import io.varve.proto.v1.PartitionFilter;
+import io.varve.proto.v1.PartitionRecovery;
+import io.varve.proto.v1.PlanRecoveryResponse;
+import io.varve.proto.v1.RecoverPartitionsResponse;
+import io.varve.proto.v1.RecoveryPlan;
+import io.varve.proto.v1.RecoveryReplica;
+import io.varve.proto.v1.RecoveryResult;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "recover",
+        description = {
+            "Elect a leader for an offline partition from the replicas that are left (unclean election).",
+            "Without --from or --accept-data-loss, it only shows each replica's log and what its election would lose."
+        })
+final class PartitionRecover implements Callable<Integer> {
+    /** The most partitions that a node accepts in one request. */
+    private static final int BATCH = 1000;
+
+    private final Console console;
+
+    @Mixin
+    private ConnectionOptions connection = new ConnectionOptions();
+
+    @Mixin
+    private OutputOptions output = new OutputOptions();
+
+    @Mixin
+    private Confirmation confirmation = new Confirmation();
+
+    @Parameters(
+            paramLabel = "TOPIC[/PARTITION]",
+            arity = "0..1",
+            converter = PartitionName.Converter.class,
+            description = "A partition, or a topic for all of its offline partitions.")
+    private @Nullable PartitionName name;
+
+    @Option(names = "--all", description = "All offline partitions, including those of internal topics.")
+    private boolean all;
+
+    @Option(
+            names = "--from",
+            paramLabel = "NODE",
+            description = "Elect the replica on this node, after a confirmation.")
+    private @Nullable Integer from;
+
+    @Option(
+            names = "--accept-data-loss",
+            description =
+                    "Elect without a confirmation. Without --from, elect the recommended replica of each partition.")
+    private boolean acceptDataLoss;
+
+    PartitionRecover(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        if (all == (name != null)) {
+            throw CommandFailure.usage(
+                    "name either a partition, a topic or --all",
+                    "`varve partition list --offline` shows the offline partitions");
+        }
+        if (from != null && from < 1) {
+            throw CommandFailure.usage(
+                    "--from is " + from + ", but node ids begin at 1", "`varve broker list` shows the nodes");
+        }
+        try (VarveClient client = connection.client(console)) {
+            ClusterMessages admin = AdminMessages.of(client).clusterMessages();
+            List<RecoveryPlan> plans = plans(admin);
+            boolean elects = from != null || acceptDataLoss;
+            String report = report(plans, elects);
+            if (!output.json()) {
+                console.print(report);
+            } else if (elects) {
+                console.err().print(report);
+            } else {
+                console.println(ProtoJson.of(PlanRecoveryResponse.newBuilder().addAllPlans(plans)));
+            }
+            return elects ? recover(admin, plans) : ExitStatus.OK.code();
+        }
+    }
+
+    private boolean isSingle() {
+        return name != null && name.partition().isPresent();
+    }
+
+    private List<RecoveryPlan> plans(ClusterMessages admin) {
+        List<RecoveryPlan> plans = inBatches(
+                partitions(admin), batch -> admin.planRecovery(batch).thenApply(PlanRecoveryResponse::getPlansList));
+        if (isSingle() && plans.get(0).hasError()) {
+            throw Failures.of(plans.get(0).getError());
+        }
+        // A partition may have got a leader, or may have been deleted, since it was listed.
+        return plans.stream().filter(plan -> !plan.hasError()).toList();
+    }
+
+    private List<TopicPartition> partitions(ClusterMessages admin) {
+        if (name != null && name.partition().isPresent()) {
+            return List.of(name.single());
+        }
+        ListPartitionsRequest request = ListPartitionsRequest.newBuilder()
+                .addAllTopics(name == null ? List.of() : List.of(name.topic()))
+                .addFilters(PartitionFilter.PARTITION_FILTER_OFFLINE)
+                .setIncludeInternal(true)
+                .build();
+        ListPartitionsResponse offline =
+                connection.ask(console, () -> admin.listPartitions(request).join());
+        if (offline.getErrorsCount() > 0) {
+            throw Failures.of(offline.getErrors(0));
+        }
+        return offline.getPartitionsList().stream()
+                .map(partition -> TopicPartition.of(partition.getTopic(), partition.getPartition()))
+                .toList();
+    }
+
+    private String report(List<RecoveryPlan> plans, boolean elects) {
+        if (plans.isEmpty()) {
+            return (name == null ? "No partition" : "No partition of " + name.topic()) + " is offline.\n";
+        }
+        if (isSingle()) {
+            return RecoveryReport.replicas(plans.get(0)) + RecoveryReport.recommendation(plans.get(0), !elects);
+        }
+        String command = "varve partition recover " + (name == null ? "--all" : name.topic()) + " --accept-data-loss";
+        return RecoveryReport.overview(plans, this::node)
+                + (elects ? "" : "To elect these replicas, run `" + command + "`.\n");
+    }
+
+    private int node(RecoveryPlan plan) {
+        return from == null ? plan.getRecommendedNodeId() : from;
+    }
+
+    private int recover(ClusterMessages admin, List<RecoveryPlan> plans) throws IOException {
+        long electable = plans.stream()
+                .filter(plan -> RecoveryReport.available(plan, node(plan)).isPresent())
+                .count();
+        if (electable > 0
+                && !acceptDataLoss
+                && !isConfirmed(
+                        electable == plans.size() && isSingle()
+                                ? RecoveryReport.name(plans.get(0))
+                                : RecoveryReport.partitions(electable))) {
+            console.err().println("nothing was done");
+            return ExitStatus.OK.code();
+        }
+        List<RecoveryResult> results = inBatches(
+                plans.stream().map(this::request).toList(),
+                batch -> admin.recoverPartitions(batch).thenApply(RecoverPartitionsResponse::getResultsList));
+        ItemFailures failures = new ItemFailures();
+        for (RecoveryResult result : results) {
+            boolean hasLeader =
+                    !isSingle() && result.getError().getReason() == ErrorReason.ERROR_REASON_ELECTION_NOT_NEEDED;
+            failures.note(result.hasError() && !hasLeader, result.getError());
+        }
+        if (!output.json()) {
+            console.print(RecoveryReport.outcome(results));
+        } else if (failures.isEmpty() || results.size() > 1) {
+            console.println(ProtoJson.of(RecoverPartitionsResponse.newBuilder().addAllResults(results)));
+        }
+        return failures.finish(output.json(), console);
+    }
+
+    private boolean isConfirmed(String what) throws IOException {
+        try {
+            return confirmation.given(
+                    console,
+                    "This makes node " + from + " the leader of " + what
+                            + ". Records that it lacks are lost permanently.");
+        } catch (CommandFailure noTerminal) {
+            throw noTerminal.withHint("add --accept-data-loss to do it");
+        }
+    }
+
+    /** Only the log that was shown is elected. If none was shown, the end offset matches none, and the node says why. */
+    private PartitionRecovery request(RecoveryPlan plan) {
+        return PartitionRecovery.newBuilder()
+                .setTopic(plan.getTopic())
+                .setPartition(plan.getPartition())
+                .setNodeId(node(plan))
+                .setPartitionEpoch(plan.getPartitionEpoch())
+                .setLogEndOffset(RecoveryReport.available(plan, node(plan))
+                        .map(RecoveryReplica::getLogEndOffset)
+                        .orElse(-1L))
+                .build();
+    }
+
+    private <I, R> List<R> inBatches(List<I> items, Function<List<I>, CompletableFuture<List<R>>> call) {
+        List<R> results = new ArrayList<>();
+        for (int first = 0; first < items.size(); first += BATCH) {
+            List<I> batch = items.subList(first, Math.min(items.size(), first + BATCH));
+            results.addAll(connection.ask(console, () -> call.apply(batch).join()));
+        }
+        return results;
+    }
+}
