@@ -102,6 +102,11 @@ final class LoopLog implements ReplicaLog {
     }
 
     @Override
+    public long durableStartOffset() {
+        return log.durableStartOffset();
+    }
+
+    @Override
     public long logStartOffset() {
         return log.logStartOffset();
     }
@@ -190,6 +195,11 @@ final class LoopLog implements ReplicaLog {
                                 ? log.expireBelow(to, highWatermark)
                                 : CompletableFuture.completedFuture(to)),
                 done);
+    }
+
+    @Override
+    public void checkpointStart(Done done) {
+        complete(snapshots.moving(log::logStartOffset, start -> log.advanceLogStart(start, start)), done);
     }
 
     @Override

@@ -201,7 +201,7 @@ public final class Partition {
 
     /**
      * Drops the records below {@code offset}, or all that are committed if it is {@link #HIGH_WATERMARK} or lies above them. Only the leader does. Answered
-     * with the log's start once that is on this node's disk; followers hear of it at once, and follow.
+     * with the log's start once every replica that may be elected has it on disk (P45).
      */
     public CompletableFuture<OffsetAnswer> trim(long offset) {
         CompletableFuture<OffsetAnswer> answer = new CompletableFuture<>();

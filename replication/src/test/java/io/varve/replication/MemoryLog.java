@@ -32,6 +32,7 @@ public final class MemoryLog implements ReplicaLog {
     public final Queue<Runnable> completions = new ArrayDeque<>();
 
     public long start;
+    public long durableStart; // The start that a restart finds.
     public long tailStart; // Chunks below it are only "on disk".
     public long written;
     public long flushed;
@@ -104,6 +105,7 @@ public final class MemoryLog implements ReplicaLog {
 
     /** Simulates a restart that keeps only the batches below this offset. Pending calls never complete. */
     public void restart(long endOffset) {
+        start = durableStart;
         cutTo(endOffset);
         completions.clear();
         failed = false;
@@ -148,6 +150,7 @@ public final class MemoryLog implements ReplicaLog {
             removeFrom(0);
             chain.clear();
             start = offset;
+            durableStart = offset;
             written = offset;
             flushed = offset;
             done.done(offset);
@@ -159,8 +162,19 @@ public final class MemoryLog implements ReplicaLog {
         calls.add("moveStart " + offset + (durably ? " durably" : ""));
         executor.accept(() -> {
             start = Math.max(start, Math.min(offset, highWatermark));
+            durableStart = durably ? start : durableStart;
             done.done(start);
         });
+    }
+
+    @Override
+    public void checkpointStart(Done done) {
+        moveStart(start, start, true, done);
+    }
+
+    @Override
+    public long durableStartOffset() {
+        return durableStart;
     }
 
     @Override

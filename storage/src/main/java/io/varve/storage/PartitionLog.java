@@ -65,6 +65,9 @@ public interface PartitionLog {
     /** The first offset that is served. */
     long logStartOffset();
 
+    /** A log start offset that is known to survive a power loss; at most {@link #logStartOffset()}. */
+    long durableStartOffset();
+
     long writtenEndOffset();
 
     long flushedEndOffset();

@@ -77,7 +77,8 @@ final class RequestFrames {
         } else if (message instanceof Commit commit) {
             to.setCommit(io.varve.proto.internal.v1.Commit.newBuilder()
                     .setHighWatermark(commit.highWatermark())
-                    .setLeaderLogStartOffset(commit.leaderLogStartOffset()));
+                    .setLeaderLogStartOffset(commit.leaderLogStartOffset())
+                    .setTrimOffset(commit.trimOffset()));
         } else if (message instanceof Open open) {
             to.setOpen(io.varve.proto.internal.v1.Open.newBuilder()
                     .setMetadataIndex(open.metadataIndex())
@@ -190,7 +191,8 @@ final class RequestFrames {
                         epoch,
                         session,
                         from.getCommit().getHighWatermark(),
-                        from.getCommit().getLeaderLogStartOffset());
+                        from.getCommit().getLeaderLogStartOffset(),
+                        from.getCommit().getTrimOffset());
             case OPEN ->
                 new Open(
                         partition,

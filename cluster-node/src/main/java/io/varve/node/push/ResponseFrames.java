@@ -57,7 +57,8 @@ final class ResponseFrames {
         if (message instanceof Ack ack) {
             to.setAck(io.varve.proto.internal.v1.Ack.newBuilder()
                     .setWrittenEndOffset(ack.writtenEndOffset())
-                    .setFlushedEndOffset(ack.flushedEndOffset()));
+                    .setFlushedEndOffset(ack.flushedEndOffset())
+                    .setDurableStartOffset(ack.durableStartOffset()));
         } else if (message instanceof State state) {
             to.setState(state(state));
         } else if (message instanceof Nack nack) {
@@ -125,7 +126,10 @@ final class ResponseFrames {
                         session,
                         broker,
                         from.getAck().getWrittenEndOffset(),
-                        from.getAck().getFlushedEndOffset());
+                        from.getAck().getFlushedEndOffset(),
+                        from.getAck().hasDurableStartOffset()
+                                ? from.getAck().getDurableStartOffset()
+                                : Ack.START_NOT_REPORTED);
             case STATE ->
                 new State(
                         partition,

@@ -62,7 +62,7 @@ class RequestFramesTest {
                 new Append(ONE, 5, 6, 7, 8, List.of(), new LeaderPosition(1, 2, 3))));
 
         assertThat(overTheWire(frame)).isEqualTo(frame);
-        PeerFrame.Pulse pulse = new PeerFrame.Pulse(-5, List.of(new Commit(ONE, 1, 2, 3, 4)));
+        PeerFrame.Pulse pulse = new PeerFrame.Pulse(-5, List.of(new Commit(ONE, 1, 2, 5, 4, 3)));
         assertThat(overTheWire(pulse)).isEqualTo(pulse);
     }
 
@@ -81,9 +81,19 @@ class RequestFramesTest {
         PeerFrame.Messages frame = new PeerFrame.Messages(List.of(
                 new Nack(ONE, 1, 2, 3, code, FollowerPosition.withoutLog(4), "why"),
                 new State(ONE, 1, 2, 3, 4, 5, 6, new EpochPage(List.of(new EpochEntry(1, 0)), 5, true)),
-                new Ack(OTHER, 1, 2, 3, 4, 5)));
+                new Ack(OTHER, 1, 2, 3, 4, 5),
+                new Ack(OTHER, 1, 2, 3, 9, 8, 7)));
 
         assertThat(ResponseFrames.decode(ResponseFrames.encode(frame))).isEqualTo(frame);
+    }
+
+    @Test
+    void shouldTellAnAckOfAnOlderReleaseFromOneOfAnUntrimmedLog() throws FrameDamage {
+        var response = ResponseFrames.encode(new PeerFrame.Messages(List.of(new Ack(ONE, 1, 2, 3, 5, 4)))).toBuilder();
+        response.getMessagesBuilder(0).getAckBuilder().clearDurableStartOffset();
+
+        assertThat(ResponseFrames.decode(response.build()))
+                .isEqualTo(new PeerFrame.Messages(List.of(new Ack(ONE, 1, 2, 3, 5, 4, Ack.START_NOT_REPORTED))));
     }
 
     @ParameterizedTest

@@ -371,6 +371,7 @@ public final class Follower {
         Session current = session;
         if (current != null && current.carries(commit)) {
             current.leaderSays(commit.highWatermark(), commit.leaderLogStartOffset());
+            current.trimOffset = Math.max(current.trimOffset, commit.trimOffset());
             if (current.phase == Session.Phase.OPEN) { // P10
                 raiseHighWatermark(current);
             }
@@ -395,22 +396,14 @@ public final class Follower {
         }
     }
 
-    /**
-     * Sends what the turn's events owe the leader: one cumulative Ack of what is written and what is flushed, when there is more of what the topic's durability
-     * counts (P14).
-     */
+    /** Sends the leader at most one cumulative Ack for all events of the turn. */
     public void endOfTurn() {
         Session current = session;
         if (current == null || current.phase != Session.Phase.OPEN) {
             return;
         }
         raiseHighWatermark(current);
-        long flushed = log.flushedEndOffset(); // before written, which is never below it
-        long written = log.writtenEndOffset();
-        if (current.acknowledges(written, flushed, settings.durability())) {
-            current.replies.reply(new ReplicaMessage.Ack(
-                    id, current.leaderEpoch, current.number, port.brokerEpoch(), written, flushed));
-        }
+        current.acknowledge(id, port.brokerEpoch(), log, settings.durability());
     }
 
     // ---- the log
@@ -483,6 +476,11 @@ public final class Follower {
         return current == null || current.phase != Session.Phase.OPEN
                 ? log.logStartOffset()
                 : Math.min(current.leaderLogStart, highWatermark);
+    }
+
+    /** The log start offset that the leader wants on this replica's disk (P45). */
+    public long trimOffset() {
+        return session == null ? 0 : session.trimOffset;
     }
 
     private long knownIndex() {

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.follower;
 
+import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.protocol.PeerReplies;
 import io.varve.replication.protocol.ProducerParts;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.storage.Durability;
+import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,11 +34,13 @@ final class Session {
     int lastEpoch; // of the last record here, while OPEN
     long leaderHighWatermark;
     long leaderLogStart;
+    long trimOffset; // The leader waits until the durable log start offset has reached it (P45).
     private final List<ByteBuffer> parts = new ArrayList<>(); // of the producers that go with the cut
     private long partBytes;
     boolean ackDue;
     private long ackedWritten = -1;
     private long ackedFlushed = -1;
+    private long ackedStart = -1;
 
     Session(ReplicaMessage.Open open, PeerReplies replies) {
         this.leaderEpoch = open.leaderEpoch();
@@ -50,16 +54,20 @@ final class Session {
         leaderLogStart = Math.max(leaderLogStart, logStart);
     }
 
-    /** Whether the leader is to hear of these ends, which it then has. */
-    boolean acknowledges(long written, long flushed, Durability durability) {
+    /** Sends a cumulative Ack if the log has advanced in a way that the leader waits for (P14, P45). */
+    void acknowledge(LogId id, long brokerEpoch, ReplicaLog log, Durability durability) {
+        long flushed = log.flushedEndOffset(); // before written, which is never below it
+        long written = log.writtenEndOffset();
+        long start = log.durableStartOffset();
         boolean counts = flushed != ackedFlushed || (written != ackedWritten && durability == Durability.WRITTEN);
-        if (!ackDue && !counts) {
-            return false;
+        boolean trimmed = start > ackedStart && ackedStart < trimOffset;
+        if (ackDue || counts || trimmed) {
+            ackDue = false;
+            ackedWritten = written;
+            ackedFlushed = flushed;
+            ackedStart = start;
+            replies.reply(new ReplicaMessage.Ack(id, leaderEpoch, number, brokerEpoch, written, flushed, start));
         }
-        ackDue = false;
-        ackedWritten = written;
-        ackedFlushed = flushed;
-        return true;
     }
 
     /** False if it is not the one that comes next. */

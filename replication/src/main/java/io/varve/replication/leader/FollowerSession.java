@@ -64,6 +64,7 @@ final class FollowerSession {
     private long dueNanos; // WAITING: open at; OPENING, CUTTING: give up at
     private long retryNanos;
     private int timeouts;
+    private long durableStartOffset; // as acknowledged in this session (P45)
     /** Its log was begun anew when this was the leader's, so nothing is in it that tombstones below had deleted; negative for none. */
     private long horizonAtStart = NO_HORIZON;
 
@@ -122,6 +123,7 @@ final class FollowerSession {
         pusher.reset();
         pace.sessionEnded(nowNanos);
         epoch.acks.forget(node);
+        durableStartOffset = 0;
     }
 
     /** What is to be sent cannot be read: retention may have removed it, which a new session finds out. */
@@ -320,6 +322,7 @@ final class FollowerSession {
         long before = epoch.acks.countedEndOffset(node);
         epoch.acks.progress(node, ack.writtenEndOffset(), Math.min(ack.flushedEndOffset(), ack.writtenEndOffset()));
         long counted = epoch.acks.countedEndOffset(node);
+        durableStartOffset = Math.max(durableStartOffset, ack.durableStartOffset());
         pusher.acknowledged(ack.writtenEndOffset(), nowNanos);
         pace.acknowledged(counted, counted > before, counted >= pusher.nextOffset(), nowNanos);
         if (counted > firstOffset) { // appends get through again
@@ -367,6 +370,10 @@ final class FollowerSession {
     /** It said so: its disk refuses, its replica failed or is gone. */
     boolean cannotFollow() {
         return cannotFollow;
+    }
+
+    long durableStartOffset() {
+        return durableStartOffset;
     }
 
     long session() {

@@ -19,6 +19,7 @@ final class InSyncChanges {
 
     private final LedEpoch epoch;
     private final Followers followers;
+    private final Trims trims;
     private final JoinRefusals refusals = new JoinRefusals();
     private final Durability durability;
     private PartitionState state;
@@ -31,9 +32,16 @@ final class InSyncChanges {
     private long dueNanos; // the next time to send it
     private long quietUntilNanos;
 
-    InSyncChanges(LedEpoch epoch, Followers followers, Durability durability, PartitionState state, long nowNanos) {
+    InSyncChanges(
+            LedEpoch epoch,
+            Followers followers,
+            Trims trims,
+            Durability durability,
+            PartitionState state,
+            long nowNanos) {
         this.epoch = epoch;
         this.followers = followers;
+        this.trims = trims;
         this.durability = durability;
         this.state = state;
         this.counted = state.isr();
@@ -154,7 +162,8 @@ final class InSyncChanges {
                 && match >= epoch.acks.highWatermark()
                 && match >= epoch.startOffset
                 && !isOnProbation(follower, nowNanos)
-                && !refusals.stand(follower, nowNanos);
+                && !refusals.stand(follower, nowNanos)
+                && trims.areStoredBy(follower); // P45
     }
 
     /** P23: only while the set can do without it; and for having left again and again, nobody is kept from a leader that stands alone. */
@@ -202,6 +211,10 @@ final class InSyncChanges {
 
     List<Integer> isr() {
         return state.isr();
+    }
+
+    List<Integer> elr() {
+        return state.elr();
     }
 
     List<Integer> maximalIsr() {

@@ -8,6 +8,7 @@ import io.varve.replication.AppendResult;
 import io.varve.replication.InvariantException;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
+import io.varve.replication.StartMoved;
 import io.varve.replication.TimestampBounds;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.ProducerStates;
@@ -32,6 +33,7 @@ public final class Leader {
     private final AckTracker acks;
     private final ProducerStates producers;
     private final Followers followers;
+    private final Trims trims;
     private final InSyncChanges inSync;
     private final InFlight uncommitted = new InFlight(); // whatever its acks
     private final Unanswered unanswered;
@@ -65,7 +67,8 @@ public final class Leader {
         this.epoch = new LedEpoch(parts, settings.nodeId(), now.leaderEpoch(), start, acks, members);
         this.followers = new Followers(epoch, parts.peers().links());
         followers.assign(now, nowNanos);
-        this.inSync = new InSyncChanges(epoch, followers, settings.durability(), now, nowNanos);
+        this.trims = new Trims(epoch, followers);
+        this.inSync = new InSyncChanges(epoch, followers, trims, settings.durability(), now, nowNanos);
         this.isolated = parts.peers().links().isIsolated();
     }
 
@@ -295,6 +298,11 @@ public final class Leader {
 
     // ---- the log, time, the end
 
+    /** Returns the listener for a trim of this leader's log. {@code answer} hears of a success once every replica that may be elected has it (P45). */
+    public StartMoved onceReplicated(StartMoved answer) {
+        return trims.onceReplicated(answer);
+    }
+
     /** The log got further; both ends are cumulative. */
     public void logProgressed(long writtenEndOffset, long flushedEndOffset) {
         if (writtenEndOffset > log.stagedEndOffset()) {
@@ -339,6 +347,7 @@ public final class Leader {
 
     /** Called once after the events of a turn, a tick among them: sends what they gave reason to. */
     public void endOfTurn(long nowNanos) {
+        trims.work(inSync.maximalIsr(), inSync.elr(), nowNanos);
         followers.work(nowNanos);
         inSync.work(nowNanos);
     }
@@ -356,6 +365,7 @@ public final class Leader {
     /** Leads no longer, for good. What waits is INDETERMINATE. */
     public void stop(RejectReason reason, String detail) {
         followers.stop();
+        trims.failAll(reason, detail);
         unanswered.failAll(reason, detail + "; the batch may or may not survive"); // P5
     }
 
@@ -405,6 +415,6 @@ public final class Leader {
 
     /** Whether time matters to it: something waits for an answer, or a follower is not where it should be. */
     public boolean isWaiting() {
-        return !unanswered.isEmpty() || inSync.isPending() || followers.needTime(inSync.isr());
+        return !unanswered.isEmpty() || trims.isWaiting() || inSync.isPending() || followers.needTime(inSync.isr());
     }
 }

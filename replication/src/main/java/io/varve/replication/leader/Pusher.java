@@ -24,6 +24,9 @@ final class Pusher {
     /** While records come, the next append says it; nobody waits for a follower to know. */
     private static final long COMMIT_PATIENCE_NANOS = 50_000_000;
 
+    /** A follower retries a checkpoint that its disk refused only when it gets an event. */
+    private static final long TRIM_AGAIN_NANOS = 1_000_000_000L;
+
     private final FollowerSession follower;
     private final LedEpoch epoch;
     private final InFlight inFlight = new InFlight();
@@ -37,6 +40,9 @@ final class Pusher {
     private int prevEpoch; // of the record before nextOffset
     private long toldHighWatermark; // what the follower has made its own once everything sent has arrived
     private long toldLogStart;
+    private long trimOffset; // the log start offset that the follower must store (P45)
+    private long toldTrimOffset;
+    private long toldTrimNanos;
     private boolean owesCommit;
     private long owedSinceNanos;
 
@@ -56,6 +62,10 @@ final class Pusher {
             leavePlace(); // it is one of the others now
         }
         catchUpPace = now;
+    }
+
+    void requireStart(long offset) {
+        trimOffset = offset;
     }
 
     private void leavePlace() {
@@ -80,6 +90,7 @@ final class Pusher {
         prevEpoch = epochBefore;
         toldHighWatermark = 0;
         toldLogStart = epoch.log.logStartOffset(); // Open said it
+        toldTrimOffset = 0;
         owesCommit = false;
     }
 
@@ -206,7 +217,9 @@ final class Pusher {
         long highWatermark = epoch.acks.highWatermark();
         long effective = Math.min(highWatermark, epoch.acks.writtenEndOffset(follower.node));
         long logStart = epoch.log.logStartOffset();
-        boolean startMoved = logStart > toldLogStart;
+        long trim = follower.durableStartOffset() < trimOffset ? trimOffset : 0;
+        boolean trimDue = trim > toldTrimOffset || (trim > 0 && nowNanos - toldTrimNanos >= TRIM_AGAIN_NANOS);
+        boolean startMoved = logStart > toldLogStart || trimDue;
         if (effective <= toldHighWatermark && !startMoved) {
             owesCommit = false;
             return;
@@ -219,10 +232,12 @@ final class Pusher {
             owesCommit = false;
             toldHighWatermark = Math.max(effective, toldHighWatermark);
             toldLogStart = logStart;
+            toldTrimOffset = trim;
+            toldTrimNanos = nowNanos;
             epoch.port.send(
                     follower.node,
                     PeerStream.CONTROL,
-                    new Commit(epoch.partition, epoch.leaderEpoch, follower.session(), highWatermark, logStart));
+                    new Commit(epoch.partition, epoch.leaderEpoch, follower.session(), highWatermark, logStart, trim));
         }
     }
 

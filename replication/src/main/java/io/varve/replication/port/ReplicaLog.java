@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 public interface ReplicaLog {
     long logStartOffset();
 
+    /** A log start offset that is known to survive a power loss (P45); at most {@link #logStartOffset()}. */
+    long durableStartOffset();
+
     /** Where the next batch must begin. */
     long stagedEndOffset();
 
@@ -100,6 +103,9 @@ public interface ReplicaLog {
 
     /** The same, as far as the topic's retention says. */
     void retain(long nowMillis, long highWatermark, Done done);
+
+    /** Stores the current log start offset on disk (P45). */
+    void checkpointStart(Done done);
 
     /** Durably keeps the producers of a log without records, as of its start. */
     void keepProducers(ByteBuffer encoded, Done done);

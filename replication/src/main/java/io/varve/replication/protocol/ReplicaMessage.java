@@ -120,19 +120,53 @@ public sealed interface ReplicaMessage {
         }
     }
 
-    /** The high watermark of an open session moved (P16); on the control stream, may come before or after the appends it covers. */
-    record Commit(LogId partition, int leaderEpoch, long session, long highWatermark, long leaderLogStartOffset)
-            implements ToFollower {}
+    /**
+     * The high watermark of an open session moved (P16); on the control stream, may come before or after the appends it covers.
+     *
+     * @param trimOffset the follower must store a log start offset of at least this on disk, and acknowledge it (P45)
+     */
+    record Commit(
+            LogId partition,
+            int leaderEpoch,
+            long session,
+            long highWatermark,
+            long leaderLogStartOffset,
+            long trimOffset)
+            implements ToFollower {
+        /** Asks for no trim. */
+        public Commit(LogId partition, int leaderEpoch, long session, long highWatermark, long leaderLogStartOffset) {
+            this(partition, leaderEpoch, session, highWatermark, leaderLogStartOffset, 0);
+        }
+    }
 
-    /** Cumulative: everything below is written, or flushed, here, and is a prefix of the leader's log (P14). */
+    /**
+     * Cumulative: everything below is written, or flushed, here, and is a prefix of the leader's log (P14).
+     *
+     * @param durableStartOffset the log start offset that survives a power loss (P45)
+     */
     record Ack(
             LogId partition,
             int leaderEpoch,
             long session,
             long brokerEpoch,
             long writtenEndOffset,
-            long flushedEndOffset)
-            implements ToLeader {}
+            long flushedEndOffset,
+            long durableStartOffset)
+            implements ToLeader {
+        /** The durable start of a follower whose release does not confirm trims. It satisfies every trim, so the leader does not wait. */
+        public static final long START_NOT_REPORTED = Long.MAX_VALUE;
+
+        /** Of a log that was never trimmed. */
+        public Ack(
+                LogId partition,
+                int leaderEpoch,
+                long session,
+                long brokerEpoch,
+                long writtenEndOffset,
+                long flushedEndOffset) {
+            this(partition, leaderEpoch, session, brokerEpoch, writtenEndOffset, flushedEndOffset, 0);
+        }
+    }
 
     /**
      * Something was not done.

@@ -215,19 +215,27 @@ public final class Replica {
 
     /** As leader, drops what retention says below the high watermark. */
     public void retain(long nowMillis, StartMoved moved) {
-        moveStart(moved, () -> roles.startMoves().retain(nowMillis, roles.highWatermark(), moved));
-    }
-
-    /** As leader, drops what lies below {@code offset}, durably; everything committed if that is negative, and never more (P37). */
-    public void trim(long offset, StartMoved moved) {
-        moveStart(moved, () -> roles.startMoves().trim(offset, roles.highWatermark(), moved));
-    }
-
-    private void moveStart(StartMoved moved, Runnable what) {
         if (roles.leader() != null) {
-            event(what);
+            event(() -> roles.startMoves().retain(nowMillis, roles.highWatermark(), moved));
         } else {
             moved.refused(refusal(), sentence());
+        }
+    }
+
+    /**
+     * As leader, drops what lies below {@code offset}; everything committed if that is negative, and never more (P37). Succeeds when every replica that may
+     * be elected has the new start on disk (P45).
+     */
+    public void trim(long offset, StartMoved moved) {
+        Leader leader = roles.leader();
+        if (leader == null) {
+            moved.refused(refusal(), sentence());
+        } else if (!leader.knowsLatestOffset() && (offset < 0 || offset > leader.highWatermark())) { // P17
+            moved.refused(
+                    RejectReason.LEADER_NOT_AVAILABLE,
+                    "partition " + name + ": the new leader does not know the end of the committed records yet");
+        } else {
+            event(() -> roles.startMoves().trim(offset, leader.highWatermark(), leader.onceReplicated(moved)));
         }
     }
 

@@ -261,8 +261,8 @@ final class Roles {
             leader.endOfTurn(nowNanos);
         }
         follower.endOfTurn();
-        if (role == Role.FOLLOWING && !truncation.isDue() && follower.startWanted() > log.logStartOffset()) {
-            startMoves.follow(follower.startWanted(), follower.highWatermark(), nowNanos);
+        if (role == Role.FOLLOWING && !truncation.isDue()) {
+            startMoves.follow(follower, nowNanos);
         }
     }
 

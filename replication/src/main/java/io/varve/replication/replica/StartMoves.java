@@ -3,6 +3,7 @@ package io.varve.replication.replica;
 
 import io.varve.replication.RejectReason;
 import io.varve.replication.StartMoved;
+import io.varve.replication.follower.Follower;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.storage.LogException;
 import java.util.function.Consumer;
@@ -41,14 +42,25 @@ final class StartMoves {
         this.moves = moves;
     }
 
-    /** One at a time; what the disk refuses is tried again in a second. */
-    void follow(long offset, long highWatermark, long nowNanos) {
-        if (following || (failed && nowNanos - followAgainNanos < 0)) {
+    /**
+     * Moves the start to the leader's, and then stores it if the leader asks for that (P45); retention alone causes no checkpoint. One step runs at a time,
+     * and a step that the disk refuses is retried after a second.
+     */
+    void follow(Follower follower, long nowNanos) {
+        long start = log.logStartOffset();
+        boolean mustStore = follower.trimOffset() <= start && follower.trimOffset() > log.durableStartOffset();
+        if ((!mustStore && follower.startWanted() <= start)
+                || following
+                || (failed && nowNanos - followAgainNanos < 0)) {
             return;
         }
         following = true;
         followAgainNanos = nowNanos + FOLLOW_AGAIN_NANOS;
-        log.moveStart(offset, highWatermark, false, new Move(NOBODY, true));
+        if (mustStore) {
+            log.checkpointStart(new Move(NOBODY, true));
+        } else {
+            log.moveStart(follower.startWanted(), follower.highWatermark(), false, new Move(NOBODY, true));
+        }
     }
 
     /** To the high watermark if {@code offset} is negative. */

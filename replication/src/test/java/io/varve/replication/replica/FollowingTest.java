@@ -238,7 +238,7 @@ class FollowingTest {
             rig.open(3, 2, 1);
             rig.message(3, new ReplicaMessage.Truncate(ID, 2, 1, 50, true));
             rig.settle();
-            assertThat(rig.ack()).isEqualTo(new ReplicaMessage.Ack(ID, 2, 1, 102, 50, 50));
+            assertThat(rig.ack()).isEqualTo(new ReplicaMessage.Ack(ID, 2, 1, 102, 50, 50, 50));
             assertThat(rig.replica.highWatermark()).isEqualTo(50);
             rig.append(3, 2, 1, 50, 1, 50, batch(50, 2, 1)); // what is before it has no epoch here
             rig.write();

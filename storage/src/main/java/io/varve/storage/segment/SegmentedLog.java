@@ -151,6 +151,11 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
+    public long durableStartOffset() {
+        return Math.min(state.offsets.durableStart(), state.offsets.start());
+    }
+
+    @Override
     public long logStartOffset() {
         return state.offsets.start();
     }

@@ -53,6 +53,7 @@ public final class Checker implements WorldEvents, ClientEvents {
                 new HighWatermarkRule(e),
                 new OffsetsInOrder(e),
                 new StartBelowCommitted(e),
+                new TrimsStay(e),
                 new FlushedSurvives(e),
                 new MembershipShape(e),
                 new UncleanStaysOut(e),
@@ -326,6 +327,11 @@ public final class Checker implements WorldEvents, ClientEvents {
         for (Invariant i : invariants) {
             i.answered(evidence.replica(node, id), answer);
         }
+    }
+
+    @Override
+    public void trimmed(LogId id, int leaderEpoch, long logStartOffset) {
+        invariants.forEach(i -> i.trimmed(evidence.partition(id), leaderEpoch, logStartOffset));
     }
 
     @Override

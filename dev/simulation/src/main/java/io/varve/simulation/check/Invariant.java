@@ -69,6 +69,9 @@ abstract class Invariant {
 
     void answered(ReplicaMirror replica, Answer answer) {}
 
+    /** The leader of this epoch acknowledges a trim. */
+    void trimmed(PartitionTruth partition, int leaderEpoch, long logStartOffset) {}
+
     void latestServed(PartitionTruth partition, int node, int leaderEpoch, long offset) {}
 
     void acked(PartitionTruth partition, long batchId, Sending sending, long baseOffset) {}

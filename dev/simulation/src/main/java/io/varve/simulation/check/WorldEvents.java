@@ -71,6 +71,9 @@ public interface WorldEvents {
      */
     void answered(int node, LogId id, int appendEpoch, AckLevel acks, long batchId, long baseOffset);
 
+    /** The leader of this epoch acknowledges a trim (P45). */
+    void trimmed(LogId id, int leaderEpoch, long logStartOffset);
+
     /** A node answers what the latest offset is. */
     void latestServed(int node, LogId id, int leaderEpoch, long offset);
 

@@ -144,7 +144,9 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
             if (!keepsGroups && random.nextInt(ONE_IN_TRIM) == 0) {
                 long start = each.log().logStartOffset();
                 long length = Math.max(0, partition.highWatermark() - start);
-                var unused = partition.trim(start + random.nextInt((int) length + 1));
+                var unused = partition
+                        .trim(start + random.nextInt((int) length + 1))
+                        .thenAccept(answer -> watch.trimAnswered(partition.id(), answer));
             } else {
                 var unused = partition.maintain(nowMillis);
             }

@@ -3,6 +3,7 @@ package io.varve.simulation.node;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.varve.replication.OffsetAnswer;
 import io.varve.replication.Partition;
 import io.varve.replication.ReplicaProbe;
 import io.varve.replication.leader.LeaderSettings;
@@ -161,6 +162,12 @@ final class ReplicaWatch implements ReplicaProbe {
     public void reopened(LogId id) {
         if (!over) {
             directory.find(id).ifPresent(this::tellRecovered);
+        }
+    }
+
+    void trimAnswered(LogId id, OffsetAnswer answer) {
+        if (!over && answer instanceof OffsetAnswer.Found found) {
+            events.trimmed(id, found.leaderEpoch(), found.offset());
         }
     }
 
