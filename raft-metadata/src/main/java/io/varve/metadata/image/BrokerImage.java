@@ -44,16 +44,26 @@ public record BrokerImage(
      * @param lastUnfencedEpoch the highest epoch under which it was unfenced, 0 for never; never falls
      * @param directoryOffline whether its directory failed under this registration, which therefore stays fenced
      * @param duty what it is to do beside keeping what it has
+     * @param rejoined whether it registered with its old directory after it was removed, and no operator has kept or removed it since
      */
     public record Liveness(
-            boolean fenced, boolean shuttingDown, long lastUnfencedEpoch, boolean directoryOffline, Duty duty) {
+            boolean fenced,
+            boolean shuttingDown,
+            long lastUnfencedEpoch,
+            boolean directoryOffline,
+            Duty duty,
+            boolean rejoined) {
+        public Liveness(
+                boolean fenced, boolean shuttingDown, long lastUnfencedEpoch, boolean directoryOffline, Duty duty) {
+            this(fenced, shuttingDown, lastUnfencedEpoch, directoryOffline, duty, false);
+        }
 
         public Liveness(boolean fenced, boolean shuttingDown, long lastUnfencedEpoch) {
             this(fenced, shuttingDown, lastUnfencedEpoch, false, Duty.ALL);
         }
 
         private Liveness fenced(boolean next, long nextUnfencedEpoch) {
-            return new Liveness(next, shuttingDown, nextUnfencedEpoch, directoryOffline, duty);
+            return new Liveness(next, shuttingDown, nextUnfencedEpoch, directoryOffline, duty, rejoined);
         }
     }
 
@@ -98,20 +108,33 @@ public record BrokerImage(
 
     public BrokerImage shutDown() {
         return with(new Liveness(
-                liveness.fenced(), true, liveness.lastUnfencedEpoch(), liveness.directoryOffline(), liveness.duty()));
+                liveness.fenced(),
+                true,
+                liveness.lastUnfencedEpoch(),
+                liveness.directoryOffline(),
+                liveness.duty(),
+                liveness.rejoined()));
     }
 
     public BrokerImage takeDirectoryOffline() {
-        return with(new Liveness(true, liveness.shuttingDown(), liveness.lastUnfencedEpoch(), true, liveness.duty()));
+        return with(new Liveness(
+                true,
+                liveness.shuttingDown(),
+                liveness.lastUnfencedEpoch(),
+                true,
+                liveness.duty(),
+                liveness.rejoined()));
     }
 
+    /** Any duty but a drain is the operator's decision about a node that has rejoined. */
     public BrokerImage withDuty(Duty duty) {
         return with(new Liveness(
                 liveness.fenced(),
                 liveness.shuttingDown(),
                 liveness.lastUnfencedEpoch(),
                 liveness.directoryOffline(),
-                duty));
+                duty,
+                liveness.rejoined() && duty == Duty.FOLLOW));
     }
 
     /** These are damaged, too. */

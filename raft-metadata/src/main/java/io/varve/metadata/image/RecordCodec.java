@@ -148,6 +148,7 @@ public final class RecordCodec {
                 .setShuttingDown(b.liveness().shuttingDown())
                 .setDirectoryOffline(b.liveness().directoryOffline())
                 .setLastUnfencedEpoch(b.liveness().lastUnfencedEpoch())
+                .setRejoined(b.liveness().rejoined())
                 .setDuty(duty(b.duty()));
         b.endpoints().forEach(e -> out.addEndpoints(endpoint(e)));
         b.damaged().forEach(d -> out.addDamaged(replica(d)));
@@ -167,7 +168,8 @@ public final class RecordCodec {
                         b.getShuttingDown(),
                         b.getLastUnfencedEpoch(),
                         b.getDirectoryOffline(),
-                        duty(b.getDuty())),
+                        duty(b.getDuty()),
+                        b.getRejoined()),
                 replicas(b.getDamagedList()));
     }
 

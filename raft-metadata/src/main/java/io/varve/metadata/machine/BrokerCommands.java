@@ -14,6 +14,7 @@ import io.varve.metadata.image.CommandResult.Done;
 import io.varve.metadata.image.CommandResult.ProducerIds;
 import io.varve.metadata.image.CommandResult.Rejected;
 import io.varve.metadata.image.ControllerImage;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.ControllerRecord;
@@ -62,6 +63,9 @@ final class BrokerCommands {
         long lastUnfenced = old.map(b -> b.liveness().lastUnfencedEpoch()).orElse(0L);
         boolean leaves = old.map(b -> b.duty() == Duty.LEAVE).orElse(false);
         var duty = leaves ? Duty.LEAVE : Duty.ALL;
+        // An unknown node whose directory has a stored epoch was registered before. Level 4 has no field for that.
+        boolean rejoined = old.map(b -> b.liveness().rejoined())
+                .orElse(c.previousBrokerEpoch() > 0 && draft.image().featureLevel() >= FeatureRange.KAFKA_TOPICS);
         draft.emit(new BrokerRecord(new BrokerImage(
                 c.nodeId(),
                 draft.context().index(),
@@ -69,7 +73,7 @@ final class BrokerCommands {
                 c.endpoints(),
                 c.rack(),
                 c.features(),
-                new BrokerImage.Liveness(true, false, lastUnfenced, false, duty),
+                new BrokerImage.Liveness(true, false, lastUnfenced, false, duty, rejoined),
                 c.damaged())));
         var leaving = Set.of(c.nodeId());
         boolean otherDisk = old.map(b -> !sameDirectory(b, c)).orElse(false);

@@ -22,8 +22,9 @@ final class DutyCommands {
         if (broker.isEmpty()) {
             return new Rejected(unknown(c.nodeId()));
         }
-        if (broker.get().duty() != c.duty()) {
-            draft.emit(new BrokerRecord(broker.get().withDuty(c.duty())));
+        var next = broker.get().withDuty(c.duty());
+        if (!next.equals(broker.get())) {
+            draft.emit(new BrokerRecord(next));
         }
         return new Done();
     }
