@@ -158,7 +158,9 @@ public final class SecurityAdmin {
         caller.authorize(request);
         var change = new ChangeRules(
                 request.getAddedList().stream().map(SecurityProtos::rule).toList(),
-                request.getRemovedList().stream().map(SecurityProtos::rule).toList());
+                request.getRemovedList().stream()
+                        .map(acl -> SecurityProtos.storedRule(acl, image().rules()))
+                        .toList());
         if (change.added().isEmpty() && change.removed().isEmpty()) {
             throw AdminErrors.invalid("no rule is to come or to go");
         }
@@ -180,7 +182,7 @@ public final class SecurityAdmin {
         caller.authorize(request);
         Asker client = new Asker(request.getPrincipal(), SecurityProtos.host(request.getHost()));
         AccessRules.Decision decision =
-                access.rules().decide(client, request.getOperation(), request.getResource(), request.getName());
+                access.decide(client, request.getOperation(), request.getResource(), request.getName());
         var response = TestAccessResponse.newBuilder().setAllowed(decision.isAllowed());
         decision.rule().ifPresent(rule -> response.setRule(SecurityProtos.rule(rule)));
         return response.build();

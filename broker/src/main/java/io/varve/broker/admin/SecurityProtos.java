@@ -12,9 +12,10 @@ import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.PasswordVerifier;
 import java.net.InetAddress;
+import java.util.Set;
 
 /** Converts users and ACLs to and from {@code varve.v1}. An invalid value throws a {@link BrokerException}. */
-final class SecurityProtos {
+public final class SecurityProtos {
 
     private SecurityProtos() {}
 
@@ -49,7 +50,7 @@ final class SecurityProtos {
                 Hidden.of(v.getServerKey().toByteArray()));
     }
 
-    static io.varve.proto.v1.AccessRule rule(AccessRule r) {
+    public static io.varve.proto.v1.AccessRule rule(AccessRule r) {
         return io.varve.proto.v1.AccessRule.newBuilder()
                 .setPrincipal(r.principal())
                 .setHost(r.host())
@@ -62,14 +63,18 @@ final class SecurityProtos {
     }
 
     static AccessRule rule(io.varve.proto.v1.AccessRule r) {
+        return rule(r, r.getHost().isEmpty() ? AccessRule.ANY : host(r.getHost()));
+    }
+
+    /** Kafka's CreateAcls stores an address as it is written, so an ACL that is stored exactly so comes before the normalized one. */
+    static AccessRule storedRule(io.varve.proto.v1.AccessRule r, Set<AccessRule> stored) {
+        AccessRule exact = rule(r, r.getHost());
+        return stored.contains(exact) ? exact : rule(r);
+    }
+
+    private static AccessRule rule(io.varve.proto.v1.AccessRule r, String host) {
         return new AccessRule(
-                r.getPrincipal(),
-                r.getHost().isEmpty() ? AccessRule.ANY : host(r.getHost()),
-                r.getResource(),
-                r.getName(),
-                r.getIsPrefix(),
-                r.getOperation(),
-                r.getAllows());
+                r.getPrincipal(), host, r.getResource(), r.getName(), r.getIsPrefix(), r.getOperation(), r.getAllows());
     }
 
     /** Normalizes an IP address to the form that callers' addresses have. */

@@ -8,6 +8,7 @@ import io.varve.metadata.access.Asker;
 import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.AclWords;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.util.EnumSet;
@@ -19,7 +20,7 @@ import java.util.function.Supplier;
 public final class AccessControl {
 
     /** The name of the cluster resource in Kafka's ACLs. */
-    public static final String CLUSTER = "kafka-cluster";
+    public static final String CLUSTER = AclWords.CLUSTER;
 
     private static final Set<Operation> CHANGES = EnumSet.of(
             Operation.OPERATION_CREATE,
@@ -118,15 +119,29 @@ public final class AccessControl {
         return mode(now) != AccessMode.ENFORCE || isAllowed(now, who, operation, resource, name);
     }
 
+    /** What a request would come to if ACLs were enforced. */
+    public AccessRules.Decision decide(Asker who, Operation operation, Resource resource, String name) {
+        return decide(rules(), who, operation, resource, name);
+    }
+
     private static boolean isAllowed(
             AccessRules rules, Asker who, Operation operation, Resource resource, String name) {
-        return rules.decide(who, operation, resource, name).isAllowed()
-                // As in Kafka, CREATE on the cluster covers every topic, and WRITE on any topic allows idempotence.
-                || (operation == Operation.OPERATION_CREATE
-                        && resource == Resource.RESOURCE_TOPIC
-                        && rules.decide(who, operation, Resource.RESOURCE_CLUSTER, CLUSTER)
-                                .isAllowed())
-                || (operation == Operation.OPERATION_IDEMPOTENT_WRITE
-                        && rules.mayToAny(who, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC));
+        return decide(rules, who, operation, resource, name).isAllowed();
+    }
+
+    private static AccessRules.Decision decide(
+            AccessRules rules, Asker who, Operation operation, Resource resource, String name) {
+        AccessRules.Decision direct = rules.decide(who, operation, resource, name);
+        if (direct.isAllowed()) {
+            return direct;
+        }
+        // As in Kafka, CREATE on the cluster covers every topic, and WRITE on any topic allows idempotence.
+        AccessRules.Decision implied = direct;
+        if (operation == Operation.OPERATION_CREATE && resource == Resource.RESOURCE_TOPIC) {
+            implied = rules.decide(who, operation, Resource.RESOURCE_CLUSTER, CLUSTER);
+        } else if (operation == Operation.OPERATION_IDEMPOTENT_WRITE) {
+            implied = rules.decideForAny(who, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC);
+        }
+        return implied.isAllowed() ? implied : direct;
     }
 }

@@ -2,9 +2,9 @@
 package io.varve.broker.security;
 
 import io.varve.metadata.access.AccessRule;
+import io.varve.proto.AclWords;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
-import java.util.Locale;
 
 /** Operations and resources as people read and type them. */
 public final class AclText {
@@ -19,11 +19,11 @@ public final class AclText {
     }
 
     public static String of(Operation operation) {
-        return word(operation.name(), "OPERATION_");
+        return AclWords.of(operation);
     }
 
     public static String of(Resource resource) {
-        return word(resource.name(), "RESOURCE_");
+        return AclWords.of(resource);
     }
 
     static String of(AccessRule rule) {
@@ -36,9 +36,5 @@ public final class AclText {
                         rule.name(),
                         rule.isPrefix() ? "*" : "",
                         rule.host());
-    }
-
-    private static String word(String name, String prefix) {
-        return name.substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

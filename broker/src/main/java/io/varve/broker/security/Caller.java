@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import io.varve.broker.error.BrokerException;
 import io.varve.group.GroupClient;
 import io.varve.metadata.access.Asker;
+import io.varve.proto.AclWords;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -207,11 +208,11 @@ public final class Caller {
     private Error error(Operation operation, Resource resource, String name) {
         String subject = resource == Resource.RESOURCE_CLUSTER ? "the cluster" : AclText.of(resource) + " " + name;
         String thing = resource == Resource.RESOURCE_CLUSTER ? "cluster" : AclText.of(resource) + ":" + name;
-        String user = principal().startsWith(Asker.USER) ? principal().substring(Asker.USER.length()) : principal();
+        String user = AclWords.shell(AclWords.name(principal()));
         return ErrorReasons.error(
                 reason(resource),
                 principal() + " may not " + AclText.of(operation) + " " + subject,
-                "varve acl allow " + user + " " + AclText.of(operation) + " " + thing,
+                "varve acl allow " + user + " " + AclText.of(operation) + " " + AclWords.shell(thing),
                 Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("principal", principal(), "operation", AclText.of(operation), "resource", thing));
     }

@@ -6,7 +6,9 @@ import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
+import io.varve.proto.AclWords;
 import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.ChangeRulesRequest;
 import java.util.ArrayList;
@@ -47,6 +49,9 @@ abstract class AclChange implements Callable<Integer> {
     @Option(names = "--group", paramLabel = "GROUP", description = "Be a member of this group.")
     private List<String> groups = new ArrayList<>();
 
+    @Option(names = "--literal", description = "Take the resource's name exactly as written: a final * is part of it.")
+    private boolean isLiteral;
+
     AclChange(Console console, boolean allows) {
         this.console = console;
         this.allows = allows;
@@ -68,32 +73,37 @@ abstract class AclChange implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        List<AccessRule> rules = new ArrayList<>();
-        if (operation != null && thing != null) {
-            rules.add(RuleText.of(allows, who, operation, thing, host));
-        } else if (operation != null) {
+        if (operation != null && thing == null) {
             throw CommandFailure.usage(
                     "nothing is said of what " + who + " is to " + operation, "add topic:NAME, group:NAME or cluster");
         }
-        produced.forEach(topic -> rules.add(RuleText.of(allows, who, "write", "topic:" + topic, host)));
-        consumed.forEach(topic -> rules.add(RuleText.of(allows, who, "read", "topic:" + topic, host)));
-        groups.forEach(group -> rules.add(RuleText.of(allows, who, "read", "group:" + group, host)));
-        if (rules.isEmpty()) {
+        if (operation == null && produced.isEmpty() && consumed.isEmpty() && groups.isEmpty()) {
             throw CommandFailure.usage(
                     "nothing is said of what " + who + " may do",
                     "for example: varve acl allow " + who + " --consume TOPIC --group GROUP");
         }
+        acls(new AclInput(List.of()), AclWords.ANY); // Only the principal needs the cluster to be checked.
         try (VarveClient client = connection.client(console)) {
-            connection.ask(
-                    console,
-                    () -> AdminMessages.of(client)
-                            .securityMessages()
-                            .changeRules(ChangeRulesRequest.newBuilder()
-                                    .addAllAdded(rules)
-                                    .build())
-                            .join());
+            AccessMessages calls = AdminMessages.of(client).securityMessages();
+            AclInput input = AclInput.of(console, connection, calls);
+            List<AccessRule> acls = acls(input, who);
+            var request = ChangeRulesRequest.newBuilder().addAllAdded(acls).build();
+            connection.ask(console, () -> calls.changeRules(request).join());
+            acls.forEach(acl -> console.println(RuleText.of(acl)));
+            input.printNotes(console);
+            AclMode.noteUnlessEnforced(console, connection, calls);
         }
-        rules.forEach(rule -> console.println(RuleText.of(rule)));
         return ExitStatus.OK.code();
+    }
+
+    private List<AccessRule> acls(AclInput input, String principal) {
+        List<AccessRule> acls = new ArrayList<>();
+        if (operation != null && thing != null) {
+            acls.add(input.acl(allows, principal, operation, thing, host, isLiteral));
+        }
+        produced.forEach(topic -> acls.add(input.acl(allows, principal, "write", "topic:" + topic, host, isLiteral)));
+        consumed.forEach(topic -> acls.add(input.acl(allows, principal, "read", "topic:" + topic, host, isLiteral)));
+        groups.forEach(group -> acls.add(input.acl(allows, principal, "read", "group:" + group, host, isLiteral)));
+        return acls;
     }
 }

@@ -26,7 +26,8 @@ import picocli.CommandLine.Spec;
             "",
             "WHO is the name of a user, or * for everybody. OPERATION is read, write, create, delete, alter, describe,",
             "describe-configs, alter-configs, cluster-action, idempotent-write or all. THING is topic:NAME, group:NAME,",
-            "transactional-id:NAME or cluster; NAME may end with *. What is denied is never allowed.",
+            "transactional-id:NAME or cluster; NAME may end with *, and has no other wildcard. A deny overrides every allow.",
+            "A certificate's WHO is its subject, such as CN=billing,O=Acme, or the line that openssl x509 -subject prints.",
         })
 public final class AclCommand implements Callable<Integer> {
     @Spec

@@ -9,6 +9,7 @@ import io.varve.cli.ProtoJson;
 import io.varve.cli.Table;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
+import io.varve.proto.AclWords;
 import io.varve.proto.v1.ListRefusalsResponse;
 import io.varve.proto.v1.Refusal;
 import java.time.Instant;
@@ -49,8 +50,8 @@ final class AclDenied implements Callable<Integer> {
         for (Refusal one : refusals.getRefusalsList()) {
             table.row(
                     RuleText.who(one.getPrincipal()),
-                    RuleText.word(one.getOperation()),
-                    RuleText.thing(one.getResource(), one.getName(), false),
+                    AclWords.of(one.getOperation()),
+                    AclWords.resource(one.getResource(), one.getName(), false),
                     one.getHost(),
                     one.getCount(),
                     Instant.ofEpochMilli(one.getLastMs()).truncatedTo(ChronoUnit.SECONDS));

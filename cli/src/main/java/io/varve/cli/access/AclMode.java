@@ -48,6 +48,19 @@ final class AclMode implements Callable<Integer> {
         };
     }
 
+    /** An ACL has no effect until the cluster enforces ACLs. */
+    static void noteUnlessEnforced(Console console, ConnectionOptions connection, AccessMessages calls) {
+        // The command has succeeded, and the note is not worth a failure.
+        boolean isIdle = connection.ask(
+                console,
+                () -> calls.whoAmI()
+                        .handle((me, failure) -> failure == null && me.getMode() != AccessMode.ACCESS_MODE_ENFORCE)
+                        .join());
+        if (isIdle) {
+            console.err().println("note: ACLs are not enforced, so every request passes; see `varve acl mode`");
+        }
+    }
+
     @Override
     public Integer call() {
         Mode mode = wanted;

@@ -10,6 +10,7 @@ import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.ChangeRulesRequest;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -39,6 +40,9 @@ final class AclRemove implements Callable<Integer> {
     @Option(names = "--from", paramLabel = "ADDRESS", description = "The address that it names, if it does.")
     private String host = "";
 
+    @Option(names = "--literal", description = "Take the resource's name exactly as written: a final * is part of it.")
+    private boolean isLiteral;
+
     AclRemove(Console console) {
         this.console = console;
     }
@@ -49,27 +53,22 @@ final class AclRemove implements Callable<Integer> {
         if (!word.matches("allow|deny")) {
             throw CommandFailure.usage("\"" + kind + "\" is neither allow nor deny", "varve acl list shows the rules");
         }
-        AccessRule rule = RuleText.of(word.equals("allow"), who, operation, thing, host);
+        AccessRule exact = RuleText.of(word.equals("allow"), who, operation, thing, host, isLiteral);
         try (VarveClient client = connection.client(console)) {
             AccessMessages calls = AdminMessages.of(client).securityMessages();
-            if (!connection
-                    .ask(console, () -> calls.rules().join())
-                    .getRulesList()
-                    .contains(rule)) {
-                throw new CommandFailure(
-                        ExitStatus.NOT_FOUND,
-                        "RESOURCE_NOT_FOUND",
-                        "there is no rule \"" + RuleText.of(rule) + "\"",
-                        "varve acl list shows them");
-            }
-            connection.ask(
-                    console,
-                    () -> calls.changeRules(ChangeRulesRequest.newBuilder()
-                                    .addRemoved(rule)
-                                    .build())
-                            .join());
+            List<AccessRule> stored =
+                    connection.ask(console, () -> calls.rules().join()).getRulesList();
+            AccessRule acl = AclInput.of(console, connection, calls)
+                    .find(stored, exact)
+                    .orElseThrow(() -> new CommandFailure(
+                            ExitStatus.NOT_FOUND,
+                            "RESOURCE_NOT_FOUND",
+                            "there is no rule \"" + RuleText.of(exact) + "\"",
+                            "varve acl list shows them"));
+            var request = ChangeRulesRequest.newBuilder().addRemoved(acl).build();
+            connection.ask(console, () -> calls.changeRules(request).join());
+            console.println("removed: " + RuleText.of(acl));
         }
-        console.println("removed: " + RuleText.of(rule));
         return ExitStatus.OK.code();
     }
 }

@@ -7,10 +7,13 @@ import io.varve.cli.ExitStatus;
 import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
 import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
+import io.varve.proto.AclWords;
 import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.TestAccessRequest;
 import io.varve.proto.v1.TestAccessResponse;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -47,21 +50,23 @@ final class AclTest implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        AccessRule question = RuleText.of(true, who, operation, thing, host);
+        new AclInput(List.of())
+                .request(AclWords.ANY, operation, thing, host); // Only the principal needs the cluster to be checked.
         TestAccessResponse answer;
         try (VarveClient client = connection.client(console)) {
-            answer = connection.ask(
-                    console,
-                    () -> AdminMessages.of(client)
-                            .securityMessages()
-                            .test(TestAccessRequest.newBuilder()
-                                    .setPrincipal(question.getPrincipal())
-                                    .setHost(host)
-                                    .setOperation(question.getOperation())
-                                    .setResource(question.getResource())
-                                    .setName(question.getName())
-                                    .build())
-                            .join());
+            AccessMessages calls = AdminMessages.of(client).securityMessages();
+            AclInput input = AclInput.of(console, connection, calls);
+            AccessRule question = input.request(who, operation, thing, host);
+            var request = TestAccessRequest.newBuilder()
+                    .setPrincipal(question.getPrincipal())
+                    .setHost(host.isBlank() ? "" : question.getHost())
+                    .setOperation(question.getOperation())
+                    .setResource(question.getResource())
+                    .setName(question.getName())
+                    .build();
+            answer = connection.ask(console, () -> calls.test(request).join());
+            input.printNotes(console);
+            AclMode.noteUnlessEnforced(console, connection, calls);
         }
         if (output.json()) {
             console.println(ProtoJson.of(answer));

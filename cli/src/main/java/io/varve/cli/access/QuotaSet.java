@@ -6,6 +6,9 @@ import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
+import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AccessMessages;
+import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.Quota;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -49,13 +52,26 @@ final class QuotaSet implements Callable<Integer> {
         if (produce == null && consume == null) {
             throw CommandFailure.usage("no rate is given for " + who, "add --produce RATE or --consume RATE");
         }
-        Quota.Builder quota = Quota.newBuilder().setPrincipal(RuleText.principal(who));
+        Quota.Builder quota = Quota.newBuilder();
         Optional.ofNullable(produce).ifPresent(quota::setProduceBytesPerSecond);
         Optional.ofNullable(consume).ifPresent(quota::setConsumeBytesPerSecond);
-        connection.askSecurity(console, calls -> calls.setQuota(quota.build()));
-        console.println(
-                "quota of " + who + " at each node:" + (produce == null ? "" : " produce " + QuotaList.rate(produce))
-                        + (consume == null ? "" : " consume " + QuotaList.rate(consume)));
+        try (VarveClient client = connection.client(console)) {
+            AccessMessages calls = AdminMessages.of(client).securityMessages();
+            AclInput input = AclInput.of(console, connection, calls);
+            boolean removes = quota.getProduceBytesPerSecond() == 0 && quota.getConsumeBytesPerSecond() == 0;
+            // A stored quota can be removed even if no client can have its principal.
+            quota.setPrincipal(removes && isStored(calls) ? RuleText.principal(who) : input.principal(who));
+            connection.ask(console, () -> calls.setQuota(quota.build()).join());
+            input.printNotes(console);
+        }
+        console.println("quota of " + RuleText.who(quota.getPrincipal()) + " at each node:"
+                + (produce == null ? "" : " produce " + QuotaList.rate(produce))
+                + (consume == null ? "" : " consume " + QuotaList.rate(consume)));
         return ExitStatus.OK.code();
+    }
+
+    private boolean isStored(AccessMessages calls) {
+        return connection.ask(console, () -> calls.quotas().join()).getQuotasList().stream()
+                .anyMatch(quota -> quota.getPrincipal().equals(RuleText.principal(who)));
     }
 }

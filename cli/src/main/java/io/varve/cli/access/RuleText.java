@@ -2,6 +2,7 @@
 package io.varve.cli.access;
 
 import io.varve.cli.CommandFailure;
+import io.varve.proto.AclWords;
 import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
@@ -11,34 +12,34 @@ import java.util.stream.Collectors;
 
 /** Rules as people type and read them: {@code allow billing read topic:orders-*}. */
 final class RuleText {
-    static final String CLUSTER = "kafka-cluster";
-
-    private static final String USER = "User:";
-    private static final String ANY = "*";
+    private static final String USER = AclWords.USER;
+    private static final String ANY = AclWords.ANY;
 
     private RuleText() {}
 
-    static AccessRule of(boolean allows, String who, String operation, String thing, String host) {
-        AccessRule.Builder rule = AccessRule.newBuilder()
+    /**
+     * Reads an ACL without correcting it, so that every stored one can be named.
+     *
+     * @param isLiteral whether a final {@code *} is part of the name
+     */
+    static AccessRule of(boolean allows, String who, String operation, String thing, String host, boolean isLiteral) {
+        int colon = thing.indexOf(':');
+        Resource resource = resource(colon < 0 ? thing : thing.substring(0, colon));
+        String name = colon < 0 ? "" : thing.substring(colon + 1);
+        if (name.isEmpty() && resource != Resource.RESOURCE_CLUSTER) {
+            throw CommandFailure.usage(
+                    "\"" + thing + "\" names no " + AclWords.of(resource),
+                    "say which: " + AclWords.of(resource) + ":NAME, or " + AclWords.of(resource) + ":* for all");
+        }
+        boolean isPrefix = !isLiteral && name.length() > 1 && name.endsWith(ANY);
+        return AccessRule.newBuilder()
                 .setAllows(allows)
                 .setPrincipal(principal(who))
                 .setHost(host.isEmpty() ? ANY : host)
-                .setOperation(operation(operation));
-        int colon = thing.indexOf(':');
-        Resource resource = resource(colon < 0 ? thing : thing.substring(0, colon));
-        String name = thing.substring(colon + 1);
-        if (resource == Resource.RESOURCE_CLUSTER) {
-            return rule.setResource(resource).setName(CLUSTER).build();
-        }
-        if (colon < 0 || name.isEmpty()) {
-            throw CommandFailure.usage(
-                    "\"" + thing + "\" names no " + word(resource),
-                    "say which: " + word(resource) + ":NAME, or " + word(resource) + ":* for all");
-        }
-        boolean isPrefix = name.length() > 1 && name.endsWith(ANY);
-        return rule.setResource(resource)
+                .setOperation(operation(operation))
+                .setResource(resource)
                 .setIsPrefix(isPrefix)
-                .setName(isPrefix ? name.substring(0, name.length() - 1) : name)
+                .setName(name.isEmpty() ? AclWords.CLUSTER : name.substring(0, name.length() - (isPrefix ? 1 : 0)))
                 .build();
     }
 
@@ -63,7 +64,7 @@ final class RuleText {
                                 + Arrays.stream(Operation.values())
                                         .filter(o ->
                                                 o != Operation.UNRECOGNIZED && o != Operation.OPERATION_UNSPECIFIED)
-                                        .map(RuleText::word)
+                                        .map(AclWords::of)
                                         .collect(Collectors.joining(", "))));
     }
 
@@ -78,29 +79,8 @@ final class RuleText {
                         "say topic:NAME, group:NAME, transactional-id:NAME or cluster"));
     }
 
-    static String word(Operation operation) {
-        return plain(operation.name(), "OPERATION_");
-    }
-
-    static String word(Resource resource) {
-        return plain(resource.name(), "RESOURCE_");
-    }
-
-    private static String plain(String name, String prefix) {
-        return name.replace(prefix, "").toLowerCase(Locale.ROOT).replace('_', '-');
-    }
-
-    static String thing(Resource resource, String name, boolean isPrefix) {
-        return resource == Resource.RESOURCE_CLUSTER
-                ? word(resource)
-                : word(resource) + ":" + name + (isPrefix ? ANY : "");
-    }
-
     /** As the commands take it. */
     static String of(AccessRule rule) {
-        return (rule.getAllows() ? "allow " : "deny ") + who(rule.getPrincipal()) + " " + word(rule.getOperation())
-                + " "
-                + thing(rule.getResource(), rule.getName(), rule.getIsPrefix())
-                + (rule.getHost().equals(ANY) || rule.getHost().isEmpty() ? "" : " --from " + rule.getHost());
+        return String.join(" ", AclWords.of(rule));
     }
 }

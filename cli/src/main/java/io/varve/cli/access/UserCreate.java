@@ -6,6 +6,7 @@ import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
+import io.varve.proto.PrincipalNames;
 import io.varve.proto.v1.SetUserRequest;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -37,10 +38,12 @@ final class UserCreate implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        // A super user with the name of a certificate makes that certificate's client a super user.
+        String user = isSuper && PrincipalNames.isPrintedSubject(name) ? AclInput.normalized(name) : name;
         SetUserRequest.Builder request = SetUserRequest.newBuilder()
-                .setName(name)
+                .setName(user)
                 .setMustBeNew(true)
-                .addAllVerifiers(password.verifiers(console, name));
+                .addAllVerifiers(password.verifiers(console, user));
         if (isSuper) {
             request.setSuperUser(true);
         }
@@ -52,7 +55,7 @@ final class UserCreate implements Callable<Integer> {
                             .setUser(request.build())
                             .join());
         }
-        console.println("created " + name + (isSuper ? ", a super user" : ""));
+        console.println("created " + user + (isSuper ? ", a super user" : ""));
         return ExitStatus.OK.code();
     }
 }

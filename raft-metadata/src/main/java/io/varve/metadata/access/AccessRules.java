@@ -58,17 +58,24 @@ public final class AccessRules {
 
     /** Whether somebody may do this to anything of its kind, as far as rules say. */
     public boolean mayToAny(Asker who, Operation operation, Resource resource) {
+        return decideForAny(who, operation, resource).isAllowed();
+    }
+
+    /** As {@link #mayToAny}, with an ACL that allows it. */
+    public Decision decideForAny(Asker who, Operation operation, Resource resource) {
         if (image.isSuper(who.principal())) {
-            return true;
+            return new Decision(true, Optional.empty());
         }
         var everything = new Verdict(who, operation);
         at(resource, AccessRule.ANY, false, everything);
         if (everything.denied.isPresent()) {
-            return false;
+            return everything.decision();
         }
-        return image.rules().stream()
+        Optional<AccessRule> allowing = image.rules().stream()
                 .filter(r -> r.resource() == resource && r.allows() && allows(r, operation) && isFor(r, who))
-                .anyMatch(r -> !isCovered(r, who, operation));
+                .filter(r -> !isCovered(r, who, operation))
+                .findFirst();
+        return new Decision(allowing.isPresent(), allowing);
     }
 
     /** Whether everything that this rule allows is forbidden by another. */

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.access;
+
+import io.netty.util.NetUtil;
+import io.varve.cli.CommandFailure;
+import io.varve.cli.ConnectionOptions;
+import io.varve.cli.Console;
+import io.varve.client.internal.messages.AccessMessages;
+import io.varve.proto.AclProblems;
+import io.varve.proto.AclWords;
+import io.varve.proto.PrincipalNames;
+import io.varve.proto.v1.AccessRule;
+import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.UserListing;
+import java.net.InetAddress;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Turns what an operator typed into principals and ACLs that can match, and refuses the rest. <i>Confined to one command.</i> */
+final class AclInput {
+    private static final Set<String> BUILT_IN = Set.of(AclWords.ANY, "ANONYMOUS", "OWNER");
+
+    private final @Nullable List<UserListing> users;
+    private final Set<String> notes = new LinkedHashSet<>();
+
+    /** @param users null if the caller may not list them */
+    AclInput(@Nullable List<UserListing> users) {
+        this.users = users;
+    }
+
+    static AclInput of(Console console, ConnectionOptions connection, AccessMessages calls) {
+        return new AclInput(connection
+                .ask(
+                        console,
+                        () -> calls.users()
+                                .handle((all, failure) -> failure == null ? all.getUsersList() : null)
+                                .thenApply(Optional::ofNullable)
+                                .join())
+                .orElse(null));
+    }
+
+    /** What the operator may not expect of the input that was accepted. */
+    List<String> notes() {
+        return List.copyOf(notes);
+    }
+
+    void printNotes(Console console) {
+        notes.forEach(note -> console.err().println("note: " + note));
+    }
+
+    /** Returns why a stored ACL can never match; empty if it can. */
+    Optional<String> problem(AccessRule acl) {
+        return AclProblems.of(acl, this::hasPassword);
+    }
+
+    /** Returns an ACL that can match, or throws a usage error. */
+    AccessRule acl(boolean allows, String who, String operation, String thing, String host, boolean isLiteral) {
+        AccessRule acl = corrected(allows, who, operation, thing, host, isLiteral);
+        problem(acl).ifPresent(cause -> {
+            throw CommandFailure.usage("the ACL \"" + RuleText.of(acl) + "\" can never match: " + cause, hint(acl));
+        });
+        String name = RuleText.who(acl.getPrincipal());
+        if (!allows
+                && (name.equals("OWNER")
+                        || user(name).filter(UserListing::getSuperUser).isPresent())) {
+            notes.add(name + " is a super user, and ACLs do not apply to super users");
+        }
+        AclProblems.ofOperation(acl.getResource(), acl.getOperation())
+                .ifPresent(cause ->
+                        notes.add(AclWords.of(acl.getOperation()) + " grants only describe here, because " + cause));
+        if (!isLiteral && !acl.getName().equals(AclWords.ANY) && acl.getName().contains(AclWords.ANY)) {
+            notes.add("only a final * is a wildcard, so this ACL matches only names that contain the character *");
+        }
+        if (acl.getIsPrefix() && acl.getName().equals(".")) {
+            notes.add(
+                    "a pattern is not a regular expression: .* matches the names that begin with a dot, and * matches all");
+        }
+        if (acl.getIsPrefix()
+                && acl.getResource() == Resource.RESOURCE_TOPIC
+                && acl.getName().startsWith("__")) {
+            notes.add("a prefix does not match internal topics such as __consumer_offsets; they need their full names");
+        }
+        return acl;
+    }
+
+    /** Returns the request that {@code varve acl test} asks about, or throws a usage error if no client can send it. */
+    AccessRule request(String who, String operation, String thing, String host) {
+        AccessRule request = corrected(false, who, operation, thing, host, false);
+        problem(request).ifPresent(cause -> {
+            throw CommandFailure.usage(
+                    "no client can send that request: " + cause,
+                    "for example: varve acl test billing read topic:orders");
+        });
+        if (request.getIsPrefix()) {
+            notes.add("only the name " + request.getName() + " was tested, and longer names may have other ACLs");
+        }
+        return request;
+    }
+
+    /** Finds the stored ACL that is written exactly so, or else the one that the same input creates. */
+    Optional<AccessRule> find(List<AccessRule> stored, AccessRule exact) {
+        if (stored.contains(exact)) {
+            return Optional.of(exact);
+        }
+        String thing = AclWords.resource(exact.getResource(), exact.getName(), exact.getIsPrefix());
+        boolean isLiteral = !exact.getIsPrefix() && thing.endsWith(AclWords.ANY);
+        try {
+            return Optional.of(corrected(
+                            exact.getAllows(),
+                            exact.getPrincipal(),
+                            AclWords.of(exact.getOperation()),
+                            thing,
+                            exact.getHost(),
+                            isLiteral))
+                    .filter(stored::contains);
+        } catch (CommandFailure refused) {
+            return Optional.empty();
+        }
+    }
+
+    /** Corrects spaces, letter case, and the forms of subjects and addresses. */
+    private AccessRule corrected(
+            boolean allows, String who, String operation, String thing, String host, boolean isLiteral) {
+        String resource = isLiteral ? thing : thing.strip().replaceFirst(":\\s*", ":");
+        AccessRule acl = RuleText.of(allows, principal(who), operation, resource, address(host), isLiteral);
+        return acl.getResource() == Resource.RESOURCE_CLUSTER
+                ? acl.toBuilder().setName(AclWords.CLUSTER).setIsPrefix(false).build()
+                : acl;
+    }
+
+    /** Returns a principal that a client can have, or throws a usage error. */
+    String principal(String who) {
+        String typed = who.strip().replaceFirst("(?i)^(user\\s*:\\s*)+", "");
+        String name = hasPassword(typed) ? typed : normalized(typed);
+        AclProblems.ofPrincipal(AclWords.USER + name, this::hasPassword).ifPresent(cause -> {
+            throw CommandFailure.usage(
+                    "no client can be \"" + who + "\": " + cause,
+                    "name one user or certificate at a time; `varve user whoami` prints a client's name");
+        });
+        if (!name.equals(typed)) {
+            notes.add("the certificate with that subject is known as " + name);
+        } else if (users != null && user(name).isEmpty() && !name.contains("=") && !BUILT_IN.contains(name)) {
+            notes.add("there is no user " + name + " yet; names are case-sensitive, and a certificate is known as CN="
+                    + name);
+        }
+        return AclWords.USER + name;
+    }
+
+    static String normalized(String name) {
+        try {
+            return PrincipalNames.normalize(name);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(
+                    "\"" + name + "\" does not determine the subject of a certificate", String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static String address(String host) {
+        String text = host.strip();
+        if (text.isEmpty() || text.equals(AclWords.ANY)) {
+            return AclWords.ANY;
+        }
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(text);
+        if (address == null) {
+            throw CommandFailure.usage(
+                    "\"" + host + "\" is not an IP address",
+                    "--from takes one address in numbers, not a host name or a range");
+        }
+        return address.getHostAddress();
+    }
+
+    private static String hint(AccessRule acl) {
+        int star = acl.getName().indexOf('*');
+        if (acl.getResource() == Resource.RESOURCE_TOPIC && star > 0) {
+            return "use the prefix " + AclWords.shell("topic:" + acl.getName().substring(0, star + 1))
+                    + ", which matches more, or create one ACL for each topic";
+        }
+        return "create one ACL for each name or prefix; `varve acl --help` shows the syntax";
+    }
+
+    private boolean hasPassword(String name) {
+        return user(name).filter(user -> user.getMechanismsCount() > 0).isPresent();
+    }
+
+    private Optional<UserListing> user(String name) {
+        return users == null
+                ? Optional.empty()
+                : users.stream().filter(user -> user.getName().equals(name)).findFirst();
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.varve.cli.CommandFailure;
+import io.varve.proto.AclWords;
+import io.varve.proto.v1.AccessRule;
+import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.UserListing;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class AclInputTest {
+    private final AclInput input =
+            new AclInput(List.of(user("billing", false), user("cn=ldap", false), user("admin", true)));
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            billing | read  | topic:co.private.*.dev | *       | no topic name contains *
+            billing | read  | topic:*.dev            | *       | no topic name contains *
+            billing | read  | topic:orders,payments  | *       | A-Z a-z 0-9
+            billing | read  | topic:__varve*         | *       | full names only
+            billing | write | group:billing          | *       | a group has only the operations read,
+            billing | read  | cluster                | *       | a cluster has only the operations create,
+            billing | read  | topic:orders           | 0.0.0.0 | no client connects from
+            billing | read  | topic:orders           | host-1  | not an IP address
+            app-*   | read  | topic:orders           | *       | never a pattern
+            Group:a | read  | topic:orders           | *       | without a colon
+            """)
+    void shouldRefuseADenyThatCanNeverMatch(String who, String operation, String thing, String host, String cause) {
+        assertThatThrownBy(() -> input.acl(false, who, operation, thing, host, false))
+                .isInstanceOfSatisfying(
+                        CommandFailure.class,
+                        failure -> assertThat(failure.message()).contains(cause));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ' user:billing '           | ' Topic: orders-* ' | ::1 | deny billing read topic:orders-* --from 0:0:0:0:0:0:0:1
+            'subject=O = Acme, CN = b' | topic:*             | *   | deny CN=b,O=Acme read topic:*
+            cn=ldap                    | group:a b           | *   | deny cn=ldap read group:a b
+            """)
+    void shouldCorrectWhatHasOneMeaning(String who, String thing, String host, String expected) {
+        assertThat(RuleText.of(input.acl(false, who, "read", thing, host, false)))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void shouldAcceptWithANoteWhatCanMatchButProbablyWillNot() {
+        input.acl(false, "Billing", "read", "group:co.*.dev", "", false);
+        input.acl(false, "admin", "read", "topic:__consumer*", "", false);
+        input.acl(true, "billing", "read", "cluster", "", false);
+
+        assertThat(String.join("\n", input.notes()))
+                .contains(
+                        "no user Billing",
+                        "only a final *",
+                        "admin is a super user",
+                        "internal topics",
+                        "grants only describe");
+    }
+
+    @Test
+    void shouldFindEveryStoredAclByTheWordsThatListIt() {
+        AccessRule plain = RuleText.of(false, "billing", "read", "topic:orders*", "", false);
+        List<AccessRule> stored = List.of(
+                plain,
+                plain.toBuilder().setName("orders*").setIsPrefix(false).build(),
+                plain.toBuilder().setName("co.*.dev ").build(),
+                plain.toBuilder().setPrincipal("User:CN = billing").build(),
+                plain.toBuilder().setPrincipal("User:CN=billing").build(),
+                plain.toBuilder().setPrincipal("User:User:billing").build(),
+                plain.toBuilder()
+                        .setResource(Resource.RESOURCE_CLUSTER)
+                        .setName("prod")
+                        .setIsPrefix(false)
+                        .build(),
+                plain.toBuilder().setHost("0:0:0:0:0:ffff:a00:1").build());
+
+        for (AccessRule acl : stored) {
+            List<String> words = AclWords.of(acl);
+            String host = words.contains("--from") ? words.get(words.size() - 1) : "";
+            AccessRule typed =
+                    RuleText.of(false, words.get(1), words.get(2), words.get(3), host, words.contains("--literal"));
+            assertThat(input.find(stored, typed)).contains(acl);
+        }
+        assertThat(input.find(stored, RuleText.of(false, "/CN=billing", "read", "topic:orders*", "", false)))
+                .contains(stored.get(4));
+    }
+
+    private static UserListing user(String name, boolean isSuper) {
+        return UserListing.newBuilder()
+                .setName(name)
+                .setSuperUser(isSuper)
+                .addMechanisms("SCRAM-SHA-512")
+                .build();
+    }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.proto;
+
+import io.varve.proto.v1.AccessRule;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** Writes ACLs as the arguments of {@code varve acl}: {@code allow billing read topic:orders-*}. */
+public final class AclWords {
+    /** The name of the cluster resource in Kafka's ACLs. */
+    public static final String CLUSTER = "kafka-cluster";
+
+    public static final String USER = "User:";
+
+    /** Every principal, name or address. */
+    public static final String ANY = "*";
+
+    private AclWords() {}
+
+    /** Different ACLs have different words. */
+    public static List<String> of(AccessRule acl) {
+        List<String> words = new ArrayList<>(List.of(
+                acl.getAllows() ? "allow" : "deny",
+                name(acl.getPrincipal()),
+                of(acl.getOperation()),
+                resource(acl.getResource(), acl.getName(), acl.getIsPrefix())));
+        if (!acl.getIsPrefix() && acl.getName().length() > 1 && acl.getName().endsWith(ANY)) {
+            words.add("--literal");
+        }
+        if (!acl.getHost().equals(ANY) && !acl.getHost().isEmpty()) {
+            words.addAll(List.of("--from", acl.getHost()));
+        }
+        return words;
+    }
+
+    /** The command that removes this ACL, ready for a shell. */
+    public static String removal(AccessRule acl) {
+        return of(acl).stream().map(AclWords::shell).collect(Collectors.joining(" ", "varve acl remove ", ""));
+    }
+
+    /** Omits {@code User:}, unless the rest would then read as another principal or as an option. */
+    public static String name(String principal) {
+        String name = principal.startsWith(USER) ? principal.substring(USER.length()) : principal;
+        return name.startsWith(USER) || name.startsWith("-") ? principal : name;
+    }
+
+    public static String of(Operation operation) {
+        return word(operation.name(), "OPERATION_");
+    }
+
+    public static String of(Resource resource) {
+        return word(resource.name(), "RESOURCE_");
+    }
+
+    public static String resource(Resource resource, String name, boolean isPrefix) {
+        return resource == Resource.RESOURCE_CLUSTER && name.equals(CLUSTER) && !isPrefix
+                ? of(resource)
+                : of(resource) + ":" + name + (isPrefix ? ANY : "");
+    }
+
+    /** Quotes one argument for a shell. The result has no control characters, so it is safe to print. */
+    public static String shell(String word) {
+        if (word.matches("[\\w.,:=/@%+-]+")) {
+            return word;
+        }
+        if (word.chars().noneMatch(Character::isISOControl)) {
+            return "'" + word.replace("'", "'\\''") + "'";
+        }
+        StringBuilder quoted = new StringBuilder("$'");
+        for (char c : word.toCharArray()) {
+            boolean isEscaped = Character.isISOControl(c) || c == '\'' || c == '\\';
+            quoted.append(isEscaped ? "\\" + "u%04x".formatted((int) c) : String.valueOf(c));
+        }
+        return quoted.append('\'').toString();
+    }
+
+    private static String word(String name, String prefix) {
+        return name.replace(prefix, "").toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}
