@@ -32,7 +32,8 @@ record PlacementPlans(LeaderQueries leaders, Executor calls) {
     /** @throws BrokerException if the request names an unknown topic or node */
     CompletableFuture<PlanReassignmentsResponse> plan(MetadataImage image, PlanReassignmentsRequest request) {
         Goal goal = goal(image, request);
-        return LogSizes.ask(image, leaders).thenApplyAsync(sizes -> answer(Planner.plan(image, sizes, goal)), calls);
+        return LogSizes.ask(image, leaders)
+                .thenApplyAsync(sizes -> answer(image, Planner.plan(image, sizes, goal)), calls);
     }
 
     private static Goal goal(MetadataImage image, PlanReassignmentsRequest request) {
@@ -64,21 +65,25 @@ record PlacementPlans(LeaderQueries leaders, Executor calls) {
         }
     }
 
-    private static PlanReassignmentsResponse answer(Plan plan) {
+    private static PlanReassignmentsResponse answer(MetadataImage image, Plan plan) {
         var answer = PlanReassignmentsResponse.newBuilder();
-        plan.moves().forEach(move -> answer.addReassignments(reassignment(move)));
+        plan.moves().forEach(move -> answer.addReassignments(reassignment(image, move)));
         plan.nodes().forEach(node -> answer.addNodes(share(node)));
         plan.problems().forEach(why -> answer.addProblems(AdminErrors.of(why)));
         return answer.build();
     }
 
-    private static PlannedReassignment reassignment(PlannedMove move) {
+    private static PlannedReassignment reassignment(MetadataImage image, PlannedMove move) {
         return PlannedReassignment.newBuilder()
                 .setTopic(move.topic())
                 .setPartition(move.partition())
                 .addAllFrom(move.from())
                 .addAllTo(move.to())
                 .setBytes(move.bytes())
+                .setWarning(image.topic(move.topic())
+                        .flatMap(topic -> topic.partition(move.partition()))
+                        .flatMap(partition -> MinIsrWarning.of(move.topic(), partition, move.to()))
+                        .orElse(""))
                 .build();
     }
 

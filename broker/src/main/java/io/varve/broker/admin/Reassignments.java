@@ -7,6 +7,7 @@ import io.varve.broker.inspection.LeaderQueries;
 import io.varve.metadata.Controller;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
+import io.varve.metadata.image.CommandResult.PartitionResult;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.PartitionImage.Move;
@@ -66,10 +67,23 @@ record Reassignments(LeaderQueries leaders) {
         }
         return controller.alterReassignments(new AlterReassignments(moves)).thenApply(results -> {
             for (int i = 0; i < pending.size(); i++) {
-                results.get(i).error().map(AdminErrors::of).ifPresent(pending.get(i)::setError);
+                report(results.get(i), moves.get(i).replicas(), pending.get(i));
             }
             return response.build();
         });
+    }
+
+    /** The metadata machine refuses a reassignment to the replicas that a partition has. As in Kafka, the client gets a success. */
+    private static void report(PartitionResult applied, List<Integer> wanted, ReassignmentResult.Builder result) {
+        Optional<PartitionImage> now = applied.state();
+        if (applied.error().isEmpty()) {
+            now.flatMap(p -> MinIsrWarning.of(result.getTopic(), p, wanted)).ifPresent(result::setWarning);
+        } else if (now.filter(p -> p.move().isEmpty() && p.replicas().equals(wanted))
+                .isPresent()) {
+            result.setUnchanged(true);
+        } else {
+            result.setError(AdminErrors.of(applied.error().get()));
+        }
     }
 
     CompletableFuture<ListReassignmentsResponse> list(MetadataImage image, ListReassignmentsRequest request) {

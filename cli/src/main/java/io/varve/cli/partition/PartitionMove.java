@@ -3,7 +3,6 @@ package io.varve.cli.partition;
 
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
-import io.varve.cli.ItemFailures;
 import io.varve.cli.PartitionName;
 import io.varve.cli.reassign.Moves;
 import io.varve.cli.reassign.ThrottleOption;
@@ -56,17 +55,7 @@ final class PartitionMove implements Callable<Integer> {
         List<PartitionReassignment> wanted =
                 names.stream().map(PartitionName::single).map(this::move).toList();
         try (VarveClient client = connection.client(console)) {
-            Moves moves = new Moves(console, connection, client);
-            ItemFailures failures = new ItemFailures();
-            moves.begin(wanted, throttle.bytesPerSecond(), failures);
-            int code = failures.finish(false, console);
-            if (wait) {
-                moves.awaitEnd(wanted);
-                console.println("everything has arrived");
-            } else {
-                console.println("on the way; varve reassign status shows how far");
-            }
-            return code;
+            return new Moves(console, connection, client).run(wanted, throttle.bytesPerSecond(), wait);
         }
     }
 

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
+import io.varve.cli.CommandFailure;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.Progress;
 import io.varve.cli.Units;
@@ -10,11 +12,15 @@ import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.AlterReassignmentsRequest;
 import io.varve.proto.v1.AlterReassignmentsResponse;
+import io.varve.proto.v1.ListPartitionsRequest;
+import io.varve.proto.v1.PartitionListing;
 import io.varve.proto.v1.PartitionReassignment;
 import io.varve.proto.v1.PlanReassignmentsResponse;
 import io.varve.proto.v1.ReassignmentListing;
+import io.varve.proto.v1.ReassignmentResult;
 import io.varve.proto.v1.ReassignmentTarget;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
@@ -27,6 +33,7 @@ public final class Moves {
     private static final int MOST_AT_ONCE = 10_000;
 
     private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
+    private static final int LOOKS_AT_CANCELLED = 3;
 
     private final Console console;
     private final ConnectionOptions connection;
@@ -48,8 +55,10 @@ public final class Moves {
                 .toList();
     }
 
-    /** Begins them, or gives up those without replicas; the failures are noted. */
-    public void begin(List<PartitionReassignment> moves, long bytesPerSecond, ItemFailures failures) {
+    /** Starts the reassignments, or cancels those without replicas. Notes the failures, and prints the warnings. */
+    public List<ReassignmentResult> begin(
+            List<PartitionReassignment> moves, long bytesPerSecond, ItemFailures failures) {
+        List<ReassignmentResult> results = new ArrayList<>();
         for (int from = 0; from < moves.size(); from += MOST_AT_ONCE) {
             AlterReassignmentsRequest request = AlterReassignmentsRequest.newBuilder()
                     .addAllPartitions(moves.subList(from, Math.min(moves.size(), from + MOST_AT_ONCE)))
@@ -61,7 +70,58 @@ public final class Moves {
                             .placementMessages()
                             .alter(request)
                             .join());
-            answer.getResultsList().forEach(result -> failures.note(result.hasError(), result.getError()));
+            results.addAll(answer.getResultsList());
+        }
+        results.forEach(result -> failures.note(result.hasError(), result.getError()));
+        console.err().print(PlanReport.warnings(results.stream().map(ReassignmentResult::getWarning)));
+        return results;
+    }
+
+    /** Starts the reassignments, waits for them if asked to, and reports what became of them. Returns the exit code. */
+    public int run(List<PartitionReassignment> moves, long bytesPerSecond, boolean wait) {
+        ItemFailures failures = new ItemFailures();
+        MoveOutcome outcome = new MoveOutcome(moves, begin(moves, bytesPerSecond, failures));
+        int code = failures.finish(false, console);
+        if (!wait || outcome.started().isEmpty()) {
+            console.println(outcome.afterStart());
+            return code;
+        }
+        List<PartitionListing> now = awaitArrival(outcome);
+        console.println(outcome.afterEnd(now));
+        List<String> elsewhere = outcome.elsewhere(now);
+        if (!elsewhere.isEmpty()) {
+            throw new CommandFailure(
+                    ExitStatus.CONFLICT,
+                    "NO_REASSIGNMENT_IN_PROGRESS",
+                    "a reassignment was cancelled or replaced: " + elsewhere.get(0),
+                    "run the same command to start it again");
+        }
+        return code;
+    }
+
+    /** Returns the partitions as they are when their reassignments have ended. */
+    private List<PartitionListing> awaitArrival(MoveOutcome outcome) {
+        var request = ListPartitionsRequest.newBuilder()
+                .addAllTopics(outcome.started().stream()
+                        .map(PartitionReassignment::getTopic)
+                        .distinct()
+                        .toList())
+                .setIncludeInternal(true)
+                .build();
+        for (int look = 1; ; look++) {
+            awaitEnd(outcome.started());
+            List<PartitionListing> now = connection.ask(
+                    console,
+                    () -> AdminMessages.of(client)
+                            .clusterMessages()
+                            .listPartitions(request)
+                            .join()
+                            .getPartitionsList());
+            // The node that answers may not have seen the start yet, which looks like a cancellation.
+            if (outcome.elsewhere(now).isEmpty() || look == LOOKS_AT_CANCELLED) {
+                return now;
+            }
+            LockSupport.parkNanos(LOOK_EVERY.toNanos());
         }
     }
 
@@ -76,7 +136,7 @@ public final class Moves {
     }
 
     /** Returns when none of these partitions is on its way any more; on a screen with how far they are. */
-    public void awaitEnd(List<PartitionReassignment> moves) {
+    private void awaitEnd(List<PartitionReassignment> moves) {
         Set<String> wanted = moves.stream()
                 .map(move -> move.getTopic() + ":" + move.getPartition())
                 .collect(Collectors.toSet());

@@ -10,10 +10,12 @@ import io.varve.proto.v1.PlannedReassignment;
 import io.varve.proto.v1.Share;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A plan as text. Stateless. */
 final class PlanReport {
     private static final int MOST_MOVES = 50;
+    private static final int MOST_WARNINGS = 3;
 
     private PlanReport() {}
 
@@ -49,7 +51,20 @@ final class PlanReport {
         for (Error problem : plan.getProblemsList()) {
             text.append("note: ").append(problem.getMessage()).append('\n');
         }
+        text.append(warnings(plan.getReassignmentsList().stream().map(PlannedReassignment::getWarning)));
         return text.append(summary(plan)).append('\n').toString();
+    }
+
+    /** Returns a line for each of the first warnings, and one that counts the rest. Empty texts are no warnings. */
+    static String warnings(Stream<String> texts) {
+        List<String> all = texts.filter(text -> !text.isEmpty()).toList();
+        return all.stream()
+                        .limit(MOST_WARNINGS)
+                        .map(text -> "warning: " + text + "\n")
+                        .collect(Collectors.joining())
+                + (all.size() > MOST_WARNINGS
+                        ? "warning: the same holds for " + (all.size() - MOST_WARNINGS) + " more\n"
+                        : "");
     }
 
     static String summary(PlanReassignmentsResponse plan) {
@@ -58,7 +73,7 @@ final class PlanReport {
                 .mapToLong(PlannedReassignment::getBytes)
                 .sum();
         return count == 0
-                ? "nothing is to be moved"
+                ? plan.getProblemsCount() == 0 ? "nothing is to be moved" : "nothing can be moved now, as the notes say"
                 : (count == 1 ? "1 partition changes" : count + " partitions change") + ", " + Units.humanBytes(bytes)
                         + " are copied";
     }

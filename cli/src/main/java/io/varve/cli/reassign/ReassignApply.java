@@ -6,7 +6,6 @@ import io.varve.cli.Confirmation;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.ItemFailures;
 import io.varve.client.VarveClient;
 import io.varve.proto.v1.PartitionReassignment;
 import io.varve.proto.v1.PlanReassignmentsRequest;
@@ -60,19 +59,12 @@ final class ReassignApply implements Callable<Integer> {
         try (VarveClient client = connection.client(console)) {
             List<PartitionReassignment> moves = file == null ? planned(client) : PlanFile.read(file);
             if (moves.isEmpty()) {
+                if (file != null) {
+                    console.println("nothing is to be moved: " + file + " names no partitions");
+                }
                 return ExitStatus.OK.code();
             }
-            Moves under = new Moves(console, connection, client);
-            ItemFailures failures = new ItemFailures();
-            under.begin(moves, throttle.bytesPerSecond(), failures);
-            int code = failures.finish(false, console);
-            if (wait) {
-                under.awaitEnd(moves);
-                console.println("everything has arrived");
-            } else {
-                console.println("on the way; varve reassign status shows how far");
-            }
-            return code;
+            return new Moves(console, connection, client).run(moves, throttle.bytesPerSecond(), wait);
         }
     }
 

@@ -62,12 +62,9 @@ final class ReassignCancel implements Callable<Integer> {
                     .distinct()
                     .toList();
             ItemFailures failures = new ItemFailures();
-            moves.begin(wanted, 0, failures);
+            MoveOutcome outcome = new MoveOutcome(wanted, moves.begin(wanted, 0, failures));
             int code = failures.finish(false, console);
-            console.println(
-                    wanted.isEmpty()
-                            ? "no replica is on its way"
-                            : wanted.size() == 1 ? "given up" : wanted.size() + " moves were given up");
+            console.println(outcome.afterCancel());
             return code;
         }
     }

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.broker.fixture.TestBroker;
+import io.varve.broker.fixture.TestImage;
+import io.varve.broker.security.Caller;
+import io.varve.proto.v1.AlterReassignmentsRequest;
+import io.varve.proto.v1.PlanReassignmentsRequest;
+import io.varve.proto.v1.ReassignmentResult;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class ReassignmentOutcomeTest {
+    private static final List<Integer> ALL = List.of(1, 2, 3);
+
+    private final TestBroker node =
+            new TestBroker(new TestImage().nodes(1, 2, 3).topic("t").partition("t", 1, ALL, ALL), false, 1);
+
+    @AfterEach
+    void close() {
+        node.close();
+    }
+
+    @Test
+    void shouldAcceptAFinishedReassignmentAgain() {
+        assertThat(move(2, 1).getUnchanged()).isFalse();
+
+        ReassignmentResult again = move(2, 1);
+
+        assertThat(again.hasError()).isFalse();
+        assertThat(again.getUnchanged()).isTrue();
+        assertThat(move(2, 9).hasError()).isTrue();
+        assertThat(move().hasError()).isTrue();
+    }
+
+    @Test
+    void shouldWarnOfAPlanAndAReassignmentBelowMinIsr() {
+        var goal = PlanReassignmentsRequest.newBuilder().setReplicationFactor(1).build();
+        assertThat(node.broker
+                        .admin()
+                        .placement()
+                        .planReassignments(Caller.cluster(), goal)
+                        .join()
+                        .getReassignments(0)
+                        .getWarning())
+                .contains("min.insync.replicas is 2");
+
+        assertThat(move(1, 2).getWarning()).isEmpty();
+        assertThat(move(1).getWarning()).contains("t:0 is left with 1 replica", "min.insync.replicas is 2");
+    }
+
+    private ReassignmentResult move(Integer... replicas) {
+        var request = AlterReassignmentsRequest.newBuilder();
+        request.addPartitionsBuilder().setTopic("t").addAllReplicas(List.of(replicas));
+        return node.broker
+                .admin()
+                .placement()
+                .reassignments(Caller.cluster())
+                .submit(request.build())
+                .join()
+                .getResults(0);
+    }
+}
