@@ -47,7 +47,8 @@ public record Broker(
             TaskWatch tasks) {
         var admin =
                 AdminOperations.create(context, access, data.queries(), new RecordDeletions(data), offsetsTopic::ready);
-        var groups = new GroupOperations(localGroups, offsetsTopic, context.peers(), partitions, data.queries());
+        var groups = new GroupOperations(
+                localGroups, offsetsTopic, context.peers(), partitions, data.queries(), context.calls());
         var watchers = new MetadataWatchers(context.image(), admin.metadata(), tasks);
         return new Broker(
                 context.node(),

@@ -22,7 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates a coordinator's internal topic on first use. No method blocks. *Thread-safe.* */
 public final class InternalTopicCreator {
-    private static final int REPLICAS = 3;
+    /** The replication factor in a cluster that has enough nodes. */
+    public static final int REPLICAS = 3;
+
     private static final int SEGMENT_BYTES = 16 << 20; // Small, because compaction skips the active segment.
 
     private final CoordinatorTopic topic;

@@ -62,6 +62,17 @@ final class PendingChangeNotices {
 
     private static void duty(MetadataImage image, BrokerImage broker, List<ClusterProblem> notices) {
         int id = broker.id();
+        if (broker.liveness().rejoined()) {
+            notices.add(HealthCheck.problem(
+                    "BROKER_REJOINED",
+                    "broker=" + id,
+                    "node " + id
+                            + " was removed from the cluster, but was started again and gets replicas of new topics",
+                    UNKNOWN,
+                    NodeListings.count(image, p -> p.replicas().contains(id)),
+                    "`varve broker remove " + id + "` removes it again, `varve broker remove " + id
+                            + " --undo` keeps it"));
+        }
         switch (broker.duty()) {
             case FOLLOW ->
                 notices.add(HealthCheck.problem(

@@ -35,6 +35,7 @@ import io.varve.proto.v1.Resource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -53,18 +54,31 @@ public final class GroupOperations {
     private final GroupRouter router;
     private final GroupLags lags;
     private final OffsetResets resets;
+    private final OffsetsBeyondEnd beyondEnd;
 
     public GroupOperations(
             LocalGroups local,
             InternalTopicCreator creator,
             PeerCalls peers,
             PartitionLookup lookup,
-            PartitionQueries offsets) {
+            PartitionQueries offsets,
+            Executor calls) {
         this.local = local;
         this.creator = creator;
         this.router = new GroupRouter(local, creator, peers);
         this.lags = new GroupLags(offsets, System::currentTimeMillis);
         this.resets = new OffsetResets(router, lookup, offsets);
+        this.beyondEnd = new OffsetsBeyondEnd(new ClusterOffsets(router, offsets, calls), System::nanoTime);
+    }
+
+    /** For the health check: the offsets beyond the log end, in the groups and topics that the caller may describe. Never fails. */
+    public CompletableFuture<List<OffsetsBeyondEnd.Finding>> offsetsBeyondEnd(Caller caller) {
+        return beyondEnd
+                .find()
+                .thenApply(all -> all.stream()
+                        .filter(found -> caller.seesGroup(found.group())
+                                && caller.seesTopic(found.first().getTopic()))
+                        .toList());
     }
 
     public CompletableFuture<HeartbeatResponse> heartbeat(Caller caller, HeartbeatRequest request) {

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.group;
+
+import io.varve.broker.data.PartitionQueries;
+import io.varve.broker.security.Caller;
+import io.varve.proto.v1.DescribeGroupsRequest;
+import io.varve.proto.v1.GroupDescription;
+import io.varve.proto.v1.GroupListing;
+import io.varve.proto.v1.ListGroupsRequest;
+import io.varve.proto.v1.OffsetQuery;
+import io.varve.proto.v1.OffsetResult;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/**
+ * Reads the committed offsets of all coordinators and the log ends of all leaders, as the node itself.
+ *
+ * @param calls takes the results off the coordinator's loop and the event loops
+ */
+record ClusterOffsets(GroupRouter router, PartitionQueries offsets, Executor calls) implements OffsetsBeyondEnd.Source {
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    @Override
+    public CompletableFuture<List<String>> groups() {
+        return router.list(node(), ListGroupsRequest.getDefaultInstance())
+                .thenApplyAsync(
+                        parts -> parts.stream()
+                                .flatMap(part -> part.getGroupsList().stream())
+                                .map(GroupListing::getGroup)
+                                .sorted()
+                                .toList(),
+                        calls);
+    }
+
+    @Override
+    public CompletableFuture<List<GroupDescription>> describe(List<String> groups) {
+        return router.describe(
+                        node(),
+                        DescribeGroupsRequest.newBuilder().addAllGroups(groups).build())
+                .thenApplyAsync(Function.identity(), calls);
+    }
+
+    @Override
+    public CompletableFuture<List<OffsetResult>> ends(List<OffsetQuery> queries) {
+        return offsets.find(queries, TIMEOUT).thenApplyAsync(Function.identity(), calls);
+    }
+
+    private static Caller node() {
+        return Caller.cluster().during("DescribeCluster", "", TIMEOUT);
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.broker.group.OffsetsBeyondEnd.Finding;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.GroupDescription;
+import io.varve.proto.v1.OffsetQuery;
+import io.varve.proto.v1.OffsetResult;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class OffsetsBeyondEndTest implements OffsetsBeyondEnd.Source {
+    private static final long END = 100;
+    private static final int OFFLINE_PARTITION = 3;
+
+    private final Map<String, List<Long>> committed = new TreeMap<>();
+    private long nowNanos;
+    private int scans;
+    private int queries;
+    private final OffsetsBeyondEnd finder = new OffsetsBeyondEnd(this, () -> nowNanos);
+
+    @Test
+    void shouldFindOnlyOffsetsThatAreKnownToBeBeyondTheEnd() {
+        committed.put("ahead", List.of(END, END + 1, END + 7, END + 9));
+        committed.put("current", List.of(END, -1L, 0L));
+
+        assertThat(finder.find().join()).singleElement().satisfies(found -> {
+            assertThat(found.group()).isEqualTo("ahead");
+            assertThat(found.partitions()).isEqualTo(2);
+            assertThat(found.first().getPartition()).isEqualTo(1);
+            assertThat(found.first().getEndOffset()).isEqualTo(END);
+        });
+    }
+
+    @Test
+    void shouldBoundTheWorkAndTheResultWithManyGroups() {
+        IntStream.range(0, 10_000).forEach(i -> committed.put("group-" + i, List.of(END + 1)));
+        List<Finding> first = finder.find().join();
+        assertThat(first).hasSize(OffsetsBeyondEnd.FINDINGS_MAX);
+        assertThat(queries).isEqualTo(200);
+
+        committed.clear();
+        nowNanos += TimeUnit.SECONDS.toNanos(3);
+        assertThat(finder.find().join()).isEqualTo(first);
+        assertThat(scans).isEqualTo(1);
+
+        nowNanos += TimeUnit.SECONDS.toNanos(1);
+        assertThat(finder.find().join()).isEmpty();
+    }
+
+    @Override
+    public CompletableFuture<List<String>> groups() {
+        scans++;
+        return CompletableFuture.completedFuture(List.copyOf(committed.keySet()));
+    }
+
+    @Override
+    public CompletableFuture<List<GroupDescription>> describe(List<String> groups) {
+        return CompletableFuture.completedFuture(
+                groups.stream().map(this::describe).toList());
+    }
+
+    private GroupDescription describe(String group) {
+        var description = GroupDescription.newBuilder().setGroup(group);
+        for (long offset : committed.getOrDefault(group, List.of())) {
+            int partition = description.getOffsetsCount();
+            description
+                    .addOffsetsBuilder()
+                    .setTopic("orders")
+                    .setPartition(partition)
+                    .setCommitted(offset);
+        }
+        return description.build();
+    }
+
+    @Override
+    public CompletableFuture<List<OffsetResult>> ends(List<OffsetQuery> asked) {
+        queries += asked.size();
+        return CompletableFuture.completedFuture(asked.stream()
+                .map(query -> query.getPartition() == OFFLINE_PARTITION
+                        ? OffsetResult.newBuilder()
+                                .setError(Error.getDefaultInstance())
+                                .build()
+                        : OffsetResult.newBuilder().setOffset(END).build())
+                .toList());
+    }
+}
