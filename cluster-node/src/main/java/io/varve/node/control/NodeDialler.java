@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Reaches out to nodes' peer ports. Dials are plain TCP, on threads of their own because resolving a name may take long:
@@ -46,7 +47,7 @@ public final class NodeDialler implements NodeReach {
 
     /**
      * @param threads may block on a connection attempt and a name lookup
-     * @param timeout of one dial, including the name lookup
+     * @param timeout of the name lookup, and of the connection attempt
      */
     public NodeDialler(int self, PeerChannels channels, ExecutorService threads, Duration timeout) {
         this.self = self;
@@ -73,22 +74,34 @@ public final class NodeDialler implements NodeReach {
         }
     }
 
-    /** Silence is always reported at the timeout: the lookup of a dead container's name may fail at once or hang for seconds. */
+    /**
+     * Reports silence no earlier than the timeout, because the lookup of a dead container's name may fail at once or hang for seconds.
+     * Once the name is resolved only the socket decides: the kernel completes a connection even while this process gets no CPU.
+     */
     private void dial(HostPort address, CompletableFuture<DialResult> result) {
-        var unused = result.completeOnTimeout(DialResult.SILENT, timeoutMillis, TimeUnit.MILLISECONDS);
-        DialResult found = connect(address, timeoutMillis);
-        if (found != DialResult.SILENT) {
+        var timeout = new CompletableFuture<DialResult>().completeOnTimeout(DialResult.SILENT, timeoutMillis, TimeUnit.MILLISECONDS);
+        AtomicBoolean connecting = new AtomicBoolean();
+        var unused = timeout.thenAccept(silent -> {
+            if (!connecting.get()) {
+                result.complete(silent);
+            }
+        });
+        InetSocketAddress resolved = address.resolve();
+        connecting.set(true);
+        DialResult found = connect(resolved, timeoutMillis);
+        if (found == DialResult.SILENT) {
+            unused = timeout.thenAccept(result::complete);
+        } else {
             result.complete(found);
         }
     }
 
-    /** Whether anybody listens at this address; takes a second at most, and a name's resolution. */
+    /** Whether anything listens at this address. It takes a name lookup and at most a second. */
     public static DialResult connect(HostPort address) {
-        return connect(address, CONNECT_MILLIS);
+        return connect(address.resolve(), CONNECT_MILLIS);
     }
 
-    private static DialResult connect(HostPort address, int timeoutMillis) {
-        InetSocketAddress resolved = address.resolve();
+    private static DialResult connect(InetSocketAddress resolved, int timeoutMillis) {
         if (resolved.isUnresolved()) {
             return DialResult.SILENT;
         }

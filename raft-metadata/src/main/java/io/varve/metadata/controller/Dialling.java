@@ -14,7 +14,7 @@ import java.util.Set;
  * Tells a process that is gone from one that is only silent. *Confined to the controller's loop.*
  *
  * <p>A node whose heartbeats broke off is dialled. Its process is gone if its host refuses twice in a short time. It is also gone
- * if its connection was closed and two dials then time out: a killed container closes its connections and takes its address
+ * if its connection was closed and dials then time out: a killed container closes its connections and takes its address
  * with it. The kernel of a busy or paused node still answers, and a network partition closes no connection, so the session
  * decides in both cases. A wrong verdict only costs a failover, because fencing is always safe.
  */
@@ -25,8 +25,8 @@ final class Dialling {
     /** A refusal that comes alone is looked into again, but not for ever. */
     private static final int MAX_DIALS = 10;
 
-    /** One timeout may be a lost packet. */
-    private static final int PROOF_TIMEOUTS = 2;
+    /** For so many dial timeouts after its connection closed, a running node may reconnect or answer a second dial. */
+    private static final int GRACE_TIMEOUTS = 2;
 
     private final BrokerPort port;
     private final long sessionNanos;
@@ -53,7 +53,7 @@ final class Dialling {
         int dials;
         boolean refused;
         long refusedNanos;
-        int timeouts;
+        
     }
 
     void clear() {
@@ -105,7 +105,7 @@ final class Dialling {
         attempt.again = false;
         attempt.dials = 0;
         attempt.refused = false;
-        attempt.timeouts = 0;
+        
     }
 
     /** Whether this proves that the node is gone. */
@@ -129,9 +129,9 @@ final class Dialling {
             attempts.remove(broker);
             return false;
         }
-        attempt.timeouts += silent ? 1 : 0;
+        
         boolean refusedTwice = !silent && attempt.refused && nowNanos - attempt.refusedNanos <= PROOF_NANOS;
-        if (refusedTwice || attempt.timeouts >= PROOF_TIMEOUTS) {
+        if (refusedTwice || (silent && sinceClose(broker, nowNanos) >= GRACE_TIMEOUTS * timeoutNanos)) {
             attempts.remove(broker);
             gone.add(broker);
             return true;
@@ -146,10 +146,14 @@ final class Dialling {
         return false;
     }
 
-    /** A dial that ended early, for lack of an address, has not given a running node the time to reconnect. */
+    /** A dial that ended early, for lack of an address, says nothing about the node. */
     private boolean timedOutAfterClose(BrokerRef broker, Attempt attempt, long nowNanos) {
+        return sinceClose(broker, nowNanos) <= sessionNanos && nowNanos - attempt.sinceNanos >= timeoutNanos;
+    }
+
+    private long sinceClose(BrokerRef broker, long nowNanos) {
         Long closed = closedNanos.get(broker);
-        return closed != null && nowNanos - closed <= sessionNanos && nowNanos - attempt.sinceNanos >= timeoutNanos;
+        return closed == null ? Long.MAX_VALUE : nowNanos - closed;
     }
 
     /** Nodes that are proven gone and not fenced yet. Forgets registrations that are over. */

@@ -74,7 +74,6 @@ class DiallingTest extends ControllerOverLog {
         lead(1);
 
         timedOut(3);
-        timedOut(3);
 
         assertThat(fenced()).containsExactly(3);
     }
