@@ -79,7 +79,8 @@ public final class NodeDialler implements NodeReach {
      * Once the name is resolved only the socket decides: the kernel completes a connection even while this process gets no CPU.
      */
     private void dial(HostPort address, CompletableFuture<DialResult> result) {
-        var timeout = new CompletableFuture<DialResult>().completeOnTimeout(DialResult.SILENT, timeoutMillis, TimeUnit.MILLISECONDS);
+        var timeout = new CompletableFuture<DialResult>()
+                .completeOnTimeout(DialResult.SILENT, timeoutMillis, TimeUnit.MILLISECONDS);
         AtomicBoolean connecting = new AtomicBoolean();
         var unused = timeout.thenAccept(silent -> {
             if (!connecting.get()) {

@@ -6,7 +6,9 @@ import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.QuorumListener;
 import io.varve.metadata.QuorumState;
+import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.ControllerImage;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
@@ -15,9 +17,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A metadata log that a test writes. */
 final class FakeMetadata implements MetadataQuorum {
+
+    final List<CommandBody> submitted = new CopyOnWriteArrayList<>();
 
     private final List<QuorumListener> listeners = new ArrayList<>();
     private MetadataImage image = MetadataImage.EMPTY;
@@ -52,12 +57,18 @@ final class FakeMetadata implements MetadataQuorum {
 
     @Override
     public QuorumState state() {
-        throw new UnsupportedOperationException();
+        return MetadataQuorum.super.state();
     }
 
+    synchronized void lead() {
+        listeners.forEach(listener -> listener.onLeaderReady(1));
+    }
+
+    /** Records the command and reports success, without applying it. */
     @Override
     public CompletableFuture<ApplyReply> submit(MetadataCommand command) {
-        throw new UnsupportedOperationException();
+        submitted.add(command.body());
+        return CompletableFuture.completedFuture(new ApplyReply(image().index(), 1, new CommandResult.Done()));
     }
 
     @Override

@@ -19,12 +19,16 @@ import io.varve.metadata.HeartbeatReply;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.AllocateProducerIds;
+import io.varve.metadata.command.CommandBody.FenceBrokers;
 import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.controller.ControllerSettings;
 import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.controller.ReplicaAnswer;
+import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.CommandResult.ProducerIds;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.ReplicaReport;
 import io.varve.metadata.runtime.ControllerLoop;
@@ -227,6 +231,51 @@ class VotersTest {
         try (Voters impatient = new Voters(1, List.of(2), channels, null, Duration.ofSeconds(1))) {
             await().atMost(Duration.ofSeconds(30))
                     .until(() -> get(impatient.execute(2, COMMAND)) instanceof VoterAnswer.Given);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldFenceThePreviousControllerWhenItsConnectionClosedAndItsAddressIsSilent() throws Exception {
+        FakeMetadata log = new FakeMetadata();
+        log.append(new BrokerRecord(new BrokerImage(
+                2,
+                1,
+                new BrokerImage.Identity(new UUID(0, 2), new UUID(1, 2)),
+                List.of(),
+                "",
+                FeatureRange.SUPPORTED,
+                new BrokerImage.Liveness(false, false, 1),
+                List.of())));
+        var settings = ControllerSettings.ofSession(Duration.ofSeconds(24));
+        NodeReach silent = new NodeReach() {
+            @Override
+            public CompletableFuture<DialResult> dial(BrokerRef broker) {
+                return new CompletableFuture<DialResult>()
+                        .completeOnTimeout(
+                                DialResult.SILENT, settings.dialTimeout().toNanos(), TimeUnit.NANOSECONDS);
+            }
+
+            @Override
+            public CompletableFuture<ReplicaAnswer> report(BrokerRef broker, ReplicaId replica) {
+                return NodeReach.NONE.report(broker, replica);
+            }
+        };
+        listener.add(controller);
+        try (ControllerLoop own = ControllerLoop.start(
+                        LoopThread.factory(), log, 1, new UUID(0, 1), settings, silent, TaskWatch.NONE);
+                Voters connected = new Voters(1, List.of(2), channels, own, Duration.ofSeconds(10))) {
+            connected.onBroken(broken::add);
+            get(connected.heartbeat(2, SIGN));
+            listener.close();
+            await().until(() -> !broken.isEmpty());
+
+            log.lead();
+
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(() -> assertThat(log.submitted)
+                            .anyMatch(command -> command instanceof FenceBrokers fence
+                                    && fence.reason().contains("peer port")));
         }
     }
 

@@ -56,7 +56,7 @@ import java.util.function.Supplier;
 public final class ControllerCore {
 
     private static final long NONE = 0;
-    private static final String GONE = "its peer port refused or did not answer two connection attempts";
+    private static final String GONE = "its peer port refused twice, or was silent after its connection closed";
 
     // After a comparison that was not made; doubles, because a busy cluster may pass over many.
     private static final long COMPARE_AGAIN_NANOS = 1_000_000_000L;

@@ -53,7 +53,6 @@ final class Dialling {
         int dials;
         boolean refused;
         long refusedNanos;
-        
     }
 
     void clear() {
@@ -105,7 +104,6 @@ final class Dialling {
         attempt.again = false;
         attempt.dials = 0;
         attempt.refused = false;
-        
     }
 
     /** Whether this proves that the node is gone. */
@@ -129,7 +127,7 @@ final class Dialling {
             attempts.remove(broker);
             return false;
         }
-        
+
         boolean refusedTwice = !silent && attempt.refused && nowNanos - attempt.refusedNanos <= PROOF_NANOS;
         if (refusedTwice || (silent && sinceClose(broker, nowNanos) >= GRACE_TIMEOUTS * timeoutNanos)) {
             attempts.remove(broker);
