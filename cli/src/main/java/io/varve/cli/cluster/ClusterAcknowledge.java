@@ -104,7 +104,7 @@ final class ClusterAcknowledge implements Callable<Integer> {
 
     private static String table(List<DataLossNotice> notices) {
         Table table = new Table(
-                "PARTITION", "TIME", ">LEADER", ">ELECTIONS", ">CONTINUED-AT", ">AT-RISK-FROM", ">KNOWN-LOST");
+                "PARTITION", "TIME", ">LEADER", ">ELECTIONS", ">CONTINUED-AT", ">AT-RISK-FROM", "RECORDS-LOST");
         for (DataLossNotice notice : notices) {
             table.row(
                     notice.getTopic() + "/" + notice.getPartition(),
@@ -113,7 +113,9 @@ final class ClusterAcknowledge implements Callable<Integer> {
                     notice.getElections(),
                     notice.getLogEndOffset(),
                     notice.getFirstOffsetAtRisk(),
-                    notice.getKnownLostRecords());
+                    notice.getKnownLostRecords() == 0
+                            ? "unknown"
+                            : "at least " + Units.grouped(notice.getKnownLostRecords()));
         }
         return table.render();
     }

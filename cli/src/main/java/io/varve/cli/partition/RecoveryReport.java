@@ -37,7 +37,7 @@ final class RecoveryReport {
                         "?",
                         "?",
                         "?",
-                        replica.getComplete() ? "nothing is lost" : "unknown");
+                        replica.getComplete() ? "nothing is lost, but it must be started first" : "unknown");
             }
         }
         return name(plan) + " has no leader.\n\n" + table.render() + "\n" + caveats(List.of(plan));

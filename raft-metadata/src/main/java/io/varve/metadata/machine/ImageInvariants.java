@@ -78,6 +78,8 @@ public final class ImageInvariants {
         var replicas = p.replicas();
         if (!distinct(replicas) || replicas.isEmpty()) {
             problem = "replicas are not distinct, or none";
+        } else if (hasOutdatedNotice(topic, p)) {
+            problem = "the data-loss notice is not that of the last unclean election";
         } else if (p.assignment().directories().size() != replicas.size()) {
             problem = "one directory for each replica is missing";
         } else if (!distinct(p.isr()) || !distinct(p.elr()) || overlap(p.isr(), p.elr())) {
@@ -92,8 +94,6 @@ public final class ImageInvariants {
             problem = "the isr has a fenced node";
         } else if (p.leaderEpoch() < 1 || p.partitionEpoch() < 0 || p.minIsr() < 1) {
             problem = "an epoch or the minimum is too small";
-        } else if (hasOutdatedNotice(topic, p)) {
-            problem = "the data-loss notice is not that of the last unclean election";
         }
         return Optional.ofNullable(problem)
                 .map(what -> "partition " + topic.name() + "-" + p.partition() + ": " + what + ": " + p);
