@@ -112,6 +112,12 @@ public final class PartitionReader {
         source.loop().assertInLoop();
         while (!closed && !ended && !reading) {
             OffsetAnswer.Refused refused = source.whyNotReadable(request.leaderEpoch());
+            // Committed records are safe to serve from a deposed leader (I11). A reader that needs more must look for a
+            // newer leader.
+            if (refused == null
+                    && (position >= source.highWatermark() || request.lastReadEpoch() > source.leaderEpoch())) {
+                refused = source.whyEndUnknown();
+            }
             if (refused == null && isTruncated()) {
                 return;
             }

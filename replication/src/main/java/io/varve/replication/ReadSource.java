@@ -17,8 +17,11 @@ interface ReadSource {
 
     LogTail tail();
 
-    /** Why nobody can read here now; null while the replica leads and hears its controller. */
+    /** Why nobody can read here now; null while the replica leads. */
     OffsetAnswer.@Nullable Refused whyNotReadable(int leaderEpochOfReader);
+
+    /** Why the high watermark may not be the end of the committed records; null while the replica leads and cannot have been deposed. */
+    OffsetAnswer.@Nullable Refused whyEndUnknown();
 
     int leaderEpoch();
 

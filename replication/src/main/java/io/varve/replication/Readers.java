@@ -94,7 +94,7 @@ final class Readers implements ReadSource {
     }
 
     OffsetAnswer latestOffset() {
-        OffsetAnswer.Refused refused = whyNotReadable(Append.ANY_EPOCH);
+        OffsetAnswer.Refused refused = whyEndUnknown();
         if (refused != null) {
             return refused;
         }
@@ -119,9 +119,6 @@ final class Readers implements ReadSource {
         if (leader == null) {
             return new OffsetAnswer.Refused(replica.refusal(), replica.sentence());
         }
-        if (leader.isIsolated()) {
-            return notReadable(RejectReason.NOT_LEADER_OR_FOLLOWER, "this node does not hear from the controller");
-        }
         int epoch = leader.leaderEpoch();
         if (leaderEpochOfReader != Append.ANY_EPOCH && leaderEpochOfReader < epoch) {
             return notReadable(
@@ -133,6 +130,18 @@ final class Readers implements ReadSource {
                     "epoch " + leaderEpochOfReader + " is not known here yet, now is " + epoch);
         }
         return null;
+    }
+
+    @Override
+    public OffsetAnswer.@Nullable Refused whyEndUnknown() {
+        Leader leader = replica.leader();
+        if (leader != null && leader.mayBeDeposed()) { // I12
+            return notReadable(
+                    RejectReason.NOT_LEADER_OR_FOLLOWER,
+                    "this node does not hear from the controller, so it serves only the records before offset "
+                            + highWatermark() + " and cannot tell whether another leader has more");
+        }
+        return whyNotReadable(Append.ANY_EPOCH);
     }
 
     private OffsetAnswer.Refused notReadable(RejectReason reason, String why) {

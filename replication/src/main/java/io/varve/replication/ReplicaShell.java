@@ -222,7 +222,7 @@ final class ReplicaShell extends LoopMember {
     }
 
     void trim(long offset, CompletableFuture<OffsetAnswer> answer) {
-        OffsetAnswer.Refused refused = readers.whyNotReadable(Append.ANY_EPOCH);
+        OffsetAnswer.Refused refused = readers.whyEndUnknown();
         if (refused != null) {
             answer.complete(refused);
         } else {

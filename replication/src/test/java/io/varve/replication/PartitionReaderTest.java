@@ -8,9 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.varve.loop.LoopClock;
+import io.varve.replication.protocol.PartitionState;
 import io.varve.storage.LogSettings;
 import io.varve.storage.testkit.SimFs;
 import java.time.Duration;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -25,6 +27,43 @@ class PartitionReaderTest {
             CollectingReader reader = read(house.lead(0, 1), 0, MUCH, WINDOW);
             await().until(() -> reader.deliveries() == 1);
             assertThat(reader.batches()).isZero();
+        }
+    }
+
+    @Test
+    void shouldServeEverythingWithoutALeaseIfNoOtherReplicaCanBeElected() {
+        try (ReplicaHouse house = new ReplicaHouse(WINDOW)) {
+            Partition partition = house.lead(0, 1);
+            house.loops.isolated(true);
+            CollectingReader reader = read(partition, 0, MUCH, WINDOW);
+            get(append(partition, TestBatches.of(2)));
+            await().until(() -> reader.nextOffset() == 2);
+            assertThat(get(partition.end())).isEqualTo(new OffsetAnswer.Found(2, OffsetAnswer.NO_TIMESTAMP, 1));
+            assertThat(reader.ended()).isNull();
+        }
+    }
+
+    @Test
+    void shouldServeCommittedRecordsButNotTheEndIfItMayHaveBeenDeposed() { // I11, I12
+        try (ReplicaHouse house = new ReplicaHouse(WINDOW)) {
+            Partition partition = house.lead(0, 1);
+            get(append(partition, TestBatches.of(2)));
+            List<Integer> both = List.of(1, 2);
+            get(partition.onMetadata(new PartitionState(1, 2, 2, both, both, List.of(), 1, 0), new TestNode()));
+            house.loops.isolated(true);
+
+            CollectingReader behind = read(partition, 0, MUCH, WINDOW);
+            CollectingReader ahead = read(partition, 50, MUCH, WINDOW); // It has read from a newer leader.
+
+            await().until(() -> behind.ended() != null && ahead.ended() != null);
+            assertThat(behind.nextOffset()).isEqualTo(2);
+            assertThat(behind.ended()).isEqualTo(RejectReason.NOT_LEADER_OR_FOLLOWER);
+            assertThat(ahead.ended())
+                    .as("OFFSET_OUT_OF_RANGE would reset it")
+                    .isEqualTo(RejectReason.NOT_LEADER_OR_FOLLOWER);
+            assertThat(get(partition.beginning())).isInstanceOf(OffsetAnswer.Found.class);
+            assertThat(get(partition.end())).isInstanceOf(OffsetAnswer.Refused.class);
+            assertThat(get(partition.trim(1))).isInstanceOf(OffsetAnswer.Refused.class);
         }
     }
 

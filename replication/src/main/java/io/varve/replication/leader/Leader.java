@@ -371,9 +371,12 @@ public final class Leader {
 
     // ---- what it knows
 
-    /** Whether reads are refused because the controller was not heard for too long. */
-    public boolean isIsolated() {
-        return isolated;
+    /**
+     * Whether another replica may have been elected without this one's knowledge: its lease has ended, and a candidate exists. With enough
+     * replicas in sync, every candidate is in the maximal ISR (I13).
+     */
+    public boolean mayBeDeposed() {
+        return isolated && !(acks.hasEnoughReplicas() && maximalIsr().size() == 1);
     }
 
     public int leaderEpoch() {
