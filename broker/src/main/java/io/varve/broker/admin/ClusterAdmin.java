@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -64,18 +65,35 @@ public final class ClusterAdmin {
                         context.image().get(),
                         caller.origin().listener(),
                         context.local().voters(),
-                        reports));
+                        reports))
+                .thenCombine(
+                        ClusterSnapshot.takeIfStale(context),
+                        (nodes, stale) -> stale.map(cluster -> NodeListings.probed(nodes, cluster))
+                                .orElse(nodes));
     }
 
     public ListPartitionsResponse listPartitions(Caller caller, ListPartitionsRequest request) {
-        return PartitionListings.list(context.image().get(), request, caller);
+        ListPartitionsResponse listed = PartitionListings.list(context.image().get(), request, caller);
+        return context.local()
+                .metadataAge()
+                .map(age -> listed.toBuilder()
+                        .setStaleMetadata(StaleMetadata.unprobed(context.node().id(), age))
+                        .build())
+                .orElse(listed);
     }
 
     public CompletableFuture<DescribePartitionResponse> describePartition(
             Caller caller, DescribePartitionRequest request) {
         caller.authorize(request);
+        Optional<Duration> age = context.local().metadataAge();
         return new PartitionDescriptions(context.nodes())
-                .describe(context.image().get(), request.getTopic(), request.getPartition());
+                .describe(context.image().get(), request.getTopic(), request.getPartition())
+                .thenApply(partition -> age.isEmpty()
+                        ? partition
+                        : partition.toBuilder()
+                                .setStaleMetadata(
+                                        StaleMetadata.unprobed(context.node().id(), age.get()))
+                                .build());
     }
 
     public LogDirectory logDirectory(Caller caller, Predicate<String> isWanted) {

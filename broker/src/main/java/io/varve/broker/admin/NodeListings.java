@@ -42,6 +42,18 @@ public final class NodeListings {
         return answer.build();
     }
 
+    /** Corrects a listing of stale metadata with the result of the probes. */
+    static ListNodesResponse probed(ListNodesResponse listed, ClusterSnapshot stale) {
+        var corrected = listed.toBuilder().clearControllerId().setStaleMetadata(stale.staleMetadata());
+        for (NodeListing.Builder node : corrected.getNodesBuilderList()) {
+            if (stale.isMissing(node.getId())) {
+                node.setStatus(NodeStatus.NODE_STATUS_FENCED)
+                        .setProbeError(stale.survey().error(node.getId()).orElse(""));
+            }
+        }
+        return corrected.build();
+    }
+
     /** Counts the matching partitions of all topics. */
     public static int count(MetadataImage image, Predicate<PartitionImage> which) {
         return (int) image.topics().all().stream()

@@ -17,13 +17,13 @@ public final class WaitReasons {
     public static String forLeader(MetadataImage image, PartitionImage p) {
         List<Integer> able = p.isr().isEmpty() ? p.elr() : p.isr();
         if (able.isEmpty()) {
-            return "no replica is known to hold every record: all of nodes " + nodes(p.replicas())
-                    + " are to come back, or somebody decides which one leads";
+            return "no replica is known to hold every record, so the logs of " + named(p.replicas())
+                    + " must be compared";
         }
         List<Integer> gone =
                 able.stream().filter(node -> !image.isEligible(node)).toList();
         return gone.isEmpty()
-                ? "the controller is about to elect one of nodes " + nodes(able)
+                ? "the controller has not yet elected one of nodes " + nodes(able)
                 : oneOf(gone) + " holds every record and does not take part";
     }
 

@@ -3,25 +3,23 @@ package io.varve.broker.diagnostics;
 
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.AdminErrors;
+import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.admin.PartitionDescriptions;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.group.GroupOperations;
-import io.varve.broker.inspection.NodeQueries;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.MetadataImage;
-import io.varve.metadata.image.PartitionImage;
 import io.varve.proto.Uuids;
-import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterRequest;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.DescribeGroupsRequest;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ExplainRequest;
 import io.varve.proto.v1.ExplainResponse;
+import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
@@ -34,10 +32,12 @@ public final class Diagnostics {
     private final AdminContext context;
     private final GroupOperations groups;
     private final FencedNodeTracker fenced;
+    private final CallerNotices callerNotices;
 
     public Diagnostics(AdminContext context, GroupOperations groups) {
         this.context = context;
         this.groups = groups;
+        this.callerNotices = new CallerNotices(context.image(), groups::offsetsBeyondEnd);
         this.fenced = new FencedNodeTracker(context.image(), System::nanoTime);
         fenced.imageChanged();
     }
@@ -49,22 +49,18 @@ public final class Diagnostics {
 
     public CompletableFuture<DescribeClusterResponse> describeCluster(Caller caller, DescribeClusterRequest request) {
         caller.authorize(request);
-        return health();
+        return ClusterSnapshot.take(context).thenCombine(callerNotices.of(caller), this::health);
     }
 
-    private CompletableFuture<DescribeClusterResponse> health() {
-        NodeQueries nodes = context.nodes();
-        String clusterId = Uuids.toText(context.node().clusterId());
-        return nodes.quorum()
-                .thenCombine(
-                        nodes.reports(context.image().get()),
-                        (quorum, reports) -> new HealthCheck(context.image().get(), fenced, reports)
-                                .describe(clusterId, context.node().id(), quorum));
+    private DescribeClusterResponse health(ClusterSnapshot cluster, List<ClusterProblem> notices) {
+        return new HealthCheck(cluster, fenced)
+                .describe(Uuids.toText(context.node().clusterId())).toBuilder()
+                        .addAllNotices(notices)
+                        .build();
     }
 
     public CompletableFuture<ExplainResponse> explain(Caller caller, ExplainRequest request) {
         caller.authorize(request);
-        MetadataImage image = context.image().get();
         int subjects = (request.getTopic().isEmpty() ? 0 : 1)
                 + (request.getNodeId() == 0 ? 0 : 1)
                 + (request.getGroup().isEmpty() ? 0 : 1);
@@ -76,39 +72,42 @@ public final class Diagnostics {
             caller.require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, request.getTopic());
             OptionalInt partition =
                     request.hasPartition() ? OptionalInt.of(request.getPartition()) : OptionalInt.empty();
-            return new Explanations(fenced, new PartitionDescriptions(context.nodes()))
-                    .ofTopic(image, request.getTopic(), partition)
-                    .thenCombine(
-                            context.nodes().reports(image),
-                            (topic, reports) -> topic.toBuilder()
-                                    .addAllNotices(exhaustedBudgets(image, request, reports))
-                                    .build());
+            var descriptions = new PartitionDescriptions(context.nodes());
+            return ClusterSnapshot.take(context)
+                    .thenCompose(cluster ->
+                            new Explanations(cluster, fenced).ofTopic(request.getTopic(), partition, descriptions));
         }
         if (!request.getGroup().isEmpty()) {
-            var describe = DescribeGroupsRequest.newBuilder()
-                    .addGroups(request.getGroup())
-                    .setIncludeLag(true);
-            return groups.describeGroups(caller, describe.build())
-                    .thenApplyAsync(response -> GroupExplanations.of(response.getGroups(0)), context.calls());
+            return explainGroup(caller, request.getGroup());
         }
-        return health().thenApply(health -> request.getNodeId() == 0
-                ? Explanations.ofCluster(image, health)
-                : Explanations.ofNode(image, request.getNodeId(), health));
+        return ClusterSnapshot.take(context)
+                .thenCombine(
+                        callerNotices.of(caller),
+                        (cluster, notices) -> request.getNodeId() == 0
+                                ? new Explanations(cluster, fenced).ofCluster(health(cluster, notices))
+                                : new Explanations(cluster, fenced)
+                                        .ofNode(request.getNodeId(), health(cluster, notices)));
     }
 
-    /** A leader without memory slows a topic down whose partitions are all healthy. */
-    private static List<ClusterProblem> exhaustedBudgets(
-            MetadataImage image, ExplainRequest request, Map<Integer, InspectDiskResponse> reports) {
-        return image.topic(request.getTopic()).orElseThrow().partitions().stream()
-                .filter(partition -> !request.hasPartition() || partition.partition() == request.getPartition())
-                .map(PartitionImage::leader)
-                .distinct()
-                .flatMap(leader ->
-                        reports
-                                .getOrDefault(leader, InspectDiskResponse.getDefaultInstance())
-                                .getProblemsList()
-                                .stream())
-                .filter(NodeProblems::isExhaustedBudget)
-                .toList();
+    /** A missing coordinator is the explanation, not a failure that the client should retry until its timeout. */
+    private CompletableFuture<ExplainResponse> explainGroup(Caller caller, String name) {
+        var describe = DescribeGroupsRequest.newBuilder().addGroups(name).setIncludeLag(true);
+        return groups.describeGroups(caller, describe.build())
+                .thenCombineAsync(
+                        ClusterSnapshot.takeIfStale(context),
+                        (response, stale) -> {
+                            GroupDescription group = response.getGroups(0);
+                            boolean unavailable = group.getError().getRetriable()
+                                    && (stale.isPresent()
+                                            || group.getError().getReason()
+                                                    == ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE);
+                            ExplainResponse own = unavailable
+                                    ? GroupExplanations.withoutCoordinator(group)
+                                    : GroupExplanations.of(group);
+                            return stale.map(cluster -> new Explanations(cluster, fenced)
+                                            .response(own.getSummary(), own.getProblemsList(), own.getNoticesList()))
+                                    .orElse(own);
+                        },
+                        context.calls());
     }
 }

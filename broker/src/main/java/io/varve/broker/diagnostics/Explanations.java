@@ -2,9 +2,9 @@
 package io.varve.broker.diagnostics;
 
 import io.varve.broker.admin.AdminErrors;
+import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.admin.NodeListings;
 import io.varve.broker.admin.PartitionDescriptions;
-import io.varve.broker.admin.PartitionListings;
 import io.varve.broker.admin.WaitReasons;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
@@ -13,10 +13,12 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.TopicImage;
+import io.varve.proto.internal.v1.LinkFailure;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.DescribePartitionResponse;
 import io.varve.proto.v1.ExplainResponse;
+import io.varve.proto.v1.NodeDiskStatus;
 import io.varve.proto.v1.ReplicaState;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,6 +27,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Explains the cluster, a node or a topic: its state, since when it holds, what it waits for, and the next step. <i>Thread-safe.</i> */
 final class Explanations {
@@ -34,43 +38,74 @@ final class Explanations {
 
     private static final long UNKNOWN = -1;
 
+    private final ClusterSnapshot cluster;
+    private final MetadataImage image;
     private final FencedNodeTracker fenced;
-    private final PartitionDescriptions descriptions;
 
-    Explanations(FencedNodeTracker fenced, PartitionDescriptions descriptions) {
+    /** Why one replica is out of sync, and the next step. The step is empty if the replica is making progress. */
+    private record Lag(String cause, String nextStep) {}
+
+    Explanations(ClusterSnapshot cluster, FencedNodeTracker fenced) {
+        this.cluster = cluster;
+        this.image = cluster.image();
         this.fenced = fenced;
-        this.descriptions = descriptions;
     }
 
-    static ExplainResponse ofCluster(MetadataImage image, DescribeClusterResponse health) {
-        int all = image.brokers().size();
-        String summary = health.getAliveNodesCount() + " of " + all + " nodes take part; "
+    ExplainResponse ofCluster(DescribeClusterResponse health) {
+        String summary = health.getAliveNodesCount() + " of " + image.brokers().size() + " nodes take part; "
                 + health.getPartitions().getTotal() + " partitions, "
                 + (health.getHealthy() ? "all with a leader and all replicas in sync" : "see what is wrong");
-        return ExplainResponse.newBuilder()
-                .setSummary(summary)
-                .addAllProblems(health.getProblemsList())
-                .addAllNotices(health.getNoticesList())
-                .build();
+        return response(summary, health.getProblemsList(), health.getNoticesList());
     }
 
-    static ExplainResponse ofNode(MetadataImage image, int id, DescribeClusterResponse health) {
+    ExplainResponse ofNode(int id, DescribeClusterResponse health) {
         BrokerImage broker = AdminErrors.requireNode(image, id, "");
         int held = NodeListings.count(image, p -> p.replicas().contains(id));
         int led = NodeListings.count(image, p -> p.leader() == id);
         int inSync = NodeListings.count(image, p -> p.isr().contains(id));
         String state = switch (NodeListings.status(broker)) {
-            case NODE_STATUS_ALIVE -> "takes part";
+            case NODE_STATUS_ALIVE -> cluster.isMissing(id) ? "does not serve" : "takes part";
             case NODE_STATUS_SHUTTING_DOWN -> "is being stopped";
             case NODE_STATUS_DIRECTORY_OFFLINE -> "does not take part: its data directory failed";
             default -> "does not take part";
         };
-        return ExplainResponse.newBuilder()
-                .setSummary("node %d %s; it holds %d partitions, %d of them in sync, and leads %d"
-                        .formatted(id, state, held, inSync, led))
-                .addAllProblems(about(id, health.getProblemsList()))
-                .addAllNotices(about(id, health.getNoticesList()))
-                .build();
+        List<ClusterProblem> problems = new ArrayList<>(about(id, health.getProblemsList()));
+        if (problems.isEmpty()) {
+            replicasBehind(id).ifPresent(problems::add);
+        }
+        return response(
+                "node %d %s; %sit holds %d partitions, %d of them in sync, and leads %d"
+                        .formatted(
+                                id, state, cluster.isStale() ? "according to stale metadata " : "", held, inSync, led),
+                problems,
+                about(id, health.getNoticesList()));
+    }
+
+    /** A node whose replicas are out of sync is not well, even if the cause is unknown. */
+    private Optional<ClusterProblem> replicasBehind(int node) {
+        int behind = NodeListings.count(image, p -> p.outOfSync().contains(node));
+        return behind == 0
+                ? Optional.empty()
+                : Optional.of(HealthCheck.problem(
+                        "UNDER_REPLICATED",
+                        "broker=" + node,
+                        behind + " replicas of node " + node + " are out of sync",
+                        UNKNOWN,
+                        behind,
+                        "`varve partition list --under-replicated --broker " + node
+                                + "` lists them; `varve why TOPIC` shows whether they are catching up"));
+    }
+
+    /** Stale metadata is the first problem of every response, because nothing else in it is certain then. */
+    ExplainResponse response(String summary, List<ClusterProblem> problems, List<ClusterProblem> notices) {
+        var response = ExplainResponse.newBuilder().setSummary(summary).addAllNotices(notices);
+        if (cluster.isStale()) {
+            response.setStaleMetadata(cluster.staleMetadata()).addProblems(response.getStaleMetadata());
+        }
+        problems.stream()
+                .filter(problem -> !problem.equals(response.getStaleMetadata()))
+                .forEach(response::addProblems);
+        return response.build();
     }
 
     private static List<ClusterProblem> about(int node, Collection<ClusterProblem> all) {
@@ -80,113 +115,187 @@ final class Explanations {
     }
 
     /** @param partition empty for all of them */
-    CompletableFuture<ExplainResponse> ofTopic(MetadataImage image, String name, OptionalInt partition) {
-        Optional<TopicImage> found = image.topic(name);
-        if (found.isEmpty()
-                || (partition.isPresent()
-                        && found.get().partition(partition.getAsInt()).isEmpty())) {
-            throw new BrokerException(AdminErrors.unknownPartition(found, name, partition.orElse(0)));
-        }
-        TopicImage topic = found.get();
+    CompletableFuture<ExplainResponse> ofTopic(String name, OptionalInt partition, PartitionDescriptions descriptions) {
+        TopicImage topic = requireTopic(image, name, partition);
         List<PartitionImage> all = topic.partitions().stream()
                 .filter(p -> partition.isEmpty() || p.partition() == partition.getAsInt())
                 .toList();
         List<PartitionImage> troubled = all.stream()
-                .filter(p -> !p.hasLeader() || !p.outOfSync().isEmpty())
+                .filter(p -> !cluster.hasLeader(p) || !cluster.outOfSync(p).isEmpty())
                 .toList();
-        List<CompletableFuture<ClusterProblem>> problems = troubled.stream()
+        List<CompletableFuture<ClusterProblem>> explained = troubled.stream()
                 .limit(MAX_PARTITIONS)
-                .map(p -> descriptions
-                        .describe(image, name, p.partition())
-                        .thenApply(seen -> problem(image, topic, p, seen)))
+                .map(p -> cluster.hasLeader(p)
+                        ? descriptions
+                                .describe(image, name, p.partition())
+                                .thenApply(seen -> underReplicated(topic, p, seen))
+                        : CompletableFuture.completedFuture(offline(topic, p)))
                 .toList();
         List<ClusterProblem> notices = new ArrayList<>();
         all.stream()
                 .filter(p -> p.move().isPresent())
                 .limit(MAX_PARTITIONS)
                 .forEach(p -> notices.add(moving(image, topic, p)));
-        return Futures.all(problems)
-                .thenApply(explained -> ExplainResponse.newBuilder()
-                        .setSummary(summary(name, all, troubled.size()))
-                        .addAllProblems(explained)
-                        .addAllNotices(notices)
-                        .build());
+        all.stream()
+                .flatMap(p -> Stream.ofNullable(topic.dataLoss().get(p.partition())))
+                .limit(MAX_PARTITIONS)
+                .forEach(loss -> notices.add(DataLossNotices.of(topic, loss, System.currentTimeMillis())));
+        List<Integer> leaders =
+                all.stream().map(PartitionImage::leader).distinct().toList();
+        // A leader without memory or disk space affects a topic whose replicas are all in sync.
+        leaders.stream()
+                .flatMap(leader -> cluster.survey().report(leader).getProblemsList().stream())
+                .filter(NodeProblems::isExhaustedBudget)
+                .forEach(notices::add);
+        Stream<ClusterProblem> fullLeaders =
+                leaders.stream().filter(this::isDiskFull).map(leader -> fullLeader(name, all, leader));
+        return Futures.all(explained)
+                .thenApply(problems -> response(
+                        summary(name, all, troubled.size()),
+                        Stream.concat(fullLeaders, problems.stream()).toList(),
+                        notices));
     }
 
-    private static String summary(String name, List<PartitionImage> all, int troubled) {
+    /** The refusal is final: a client must not retry a question about a topic that does not exist. */
+    private static TopicImage requireTopic(MetadataImage image, String name, OptionalInt partition) {
+        Optional<TopicImage> found = image.topic(name);
+        return found.filter(topic -> partition.isEmpty()
+                        || topic.partition(partition.getAsInt()).isPresent())
+                .orElseThrow(() ->
+                        new BrokerException(AdminErrors.unknownPartition(found, name, partition.orElse(0)).toBuilder()
+                                .setRetriable(false)
+                                .build()));
+    }
+
+    private String summary(String name, List<PartitionImage> all, int troubled) {
+        String stale = cluster.isStale() ? "according to stale metadata, " : "";
         if (all.size() == 1) {
             PartitionImage p = all.get(0);
-            return name + ":" + p.partition() + " is led by "
+            return stale + name + ":" + p.partition() + " is led by "
                     + (p.hasLeader() ? "node " + p.leader() : "nobody") + "; of nodes "
                     + WaitReasons.nodes(p.replicas())
                     + " in sync are " + (p.isr().isEmpty() ? "none" : WaitReasons.nodes(p.isr()));
         }
-        return name + " has " + all.size() + " partitions, "
+        return stale + name + " has " + all.size() + " partitions, "
                 + (troubled == 0
                         ? "all with a leader and all replicas in sync"
                         : troubled + " of them with something wrong"
                                 + (troubled > MAX_PARTITIONS ? "; the first " + MAX_PARTITIONS + " are shown" : ""));
     }
 
-    private ClusterProblem problem(
-            MetadataImage image, TopicImage topic, PartitionImage p, DescribePartitionResponse seen) {
+    private boolean isDiskFull(int node) {
+        return cluster.survey().report(node).getDisk().getStatus() == NodeDiskStatus.NODE_DISK_STATUS_FULL;
+    }
+
+    private ClusterProblem fullLeader(String topic, List<PartitionImage> partitions, int leader) {
+        int led = (int) partitions.stream().filter(p -> p.leader() == leader).count();
+        return HealthCheck.problem(
+                "DISK_FULL",
+                "broker=" + leader,
+                "%d partitions of %s refuse appends, because the disk of their leader, node %d, is full"
+                        .formatted(led, topic, leader),
+                UNKNOWN,
+                led,
+                NextSteps.FREE_SPACE);
+    }
+
+    private ClusterProblem offline(TopicImage topic, PartitionImage p) {
         String label = topic.name() + ":" + p.partition();
-        List<Integer> missing = p.hasLeader() ? p.outOfSync() : p.replicas();
-        List<Integer> gone =
-                missing.stream().filter(node -> !image.isEligible(node)).toList();
-        String next = gone.isEmpty()
-                ? "clears by itself; if it does not, the log of " + WaitReasons.named(missing) + " says why"
-                : "start " + WaitReasons.named(gone) + ", or see why not: `varve why " + gone.get(0) + "`";
-        if (!p.hasLeader()) {
-            return HealthCheck.problem(
-                    "LEADER_NOT_AVAILABLE",
-                    "partition=" + label,
-                    label + " can neither be read nor written, since nobody leads it: "
-                            + WaitReasons.forLeader(image, p),
-                    since(gone),
-                    1,
-                    next);
+        return HealthCheck.problem(
+                "LEADER_NOT_AVAILABLE",
+                "partition=" + label,
+                label + " can neither be read nor written, since "
+                        + (p.hasLeader()
+                                ? "its leader, node " + p.leader() + ", does not serve"
+                                : "nobody leads it: " + WaitReasons.forLeader(image, p)),
+                since(p.replicas()),
+                1,
+                cluster.isStale() ? HealthCheck.RESTORE_QUORUM : NextSteps.forOfflinePartition(cluster, topic, p));
+    }
+
+    private ClusterProblem underReplicated(TopicImage topic, PartitionImage p, DescribePartitionResponse seen) {
+        String label = topic.name() + ":" + p.partition();
+        List<Integer> missing = cluster.outOfSync(p);
+        int inSync = cluster.inSync(p).size();
+        boolean refuses = inSync < p.effectiveMinIsr();
+        List<Lag> lags = missing.stream().map(node -> lag(topic, p, node, seen)).toList();
+        String steps = lags.stream()
+                .map(Lag::nextStep)
+                .filter(step -> !step.isEmpty())
+                .distinct()
+                .collect(Collectors.joining("; "));
+        if (cluster.isStale()) { // The ISR cannot change.
+            steps = HealthCheck.RESTORE_QUORUM + "; until then its committed records can be read";
         }
-        boolean refuses = PartitionListings.isUnderMinIsr(p);
-        String why = String.join(
-                "; ",
-                missing.stream()
-                        .map(node -> lag(image, new ReplicaId(topic.id(), p.partition()), p, node, seen))
-                        .toList());
         return HealthCheck.problem(
                 refuses ? "NOT_ENOUGH_REPLICAS" : "UNDER_REPLICATED",
                 "partition=" + label,
-                label + " has " + p.isr().size() + " replicas in sync"
+                label + " has " + inSync + " replicas in sync"
                         + (refuses
                                 ? ", and needs " + p.effectiveMinIsr() + " for writes with acks=all, which wait"
-                                : " and should have " + (p.isr().size() + missing.size()))
-                        + ": " + why,
-                since(gone),
+                                : " and should have " + (inSync + missing.size()))
+                        + ": " + lags.stream().map(Lag::cause).collect(Collectors.joining("; ")),
+                since(missing),
                 1,
-                next);
+                steps.isEmpty() ? "no action is needed while it makes progress: " + watch(label) : steps);
     }
 
-    private static String lag(
-            MetadataImage image, ReplicaId id, PartitionImage p, int node, DescribePartitionResponse seen) {
-        if (image.broker(node).filter(b -> b.isDamaged(id)).isPresent()) {
-            return "the copy of node " + node + " was damaged and is made anew";
+    private Lag lag(TopicImage topic, PartitionImage p, int node, DescribePartitionResponse seen) {
+        String name = "node " + node;
+        if (cluster.isDown(node)) {
+            String error =
+                    cluster.survey().error(node).map(text -> " (" + text + ")").orElse("");
+            return new Lag(name + " does not take part" + error, NextSteps.start(List.of(node)));
         }
-        if (!image.isEligible(node)) {
-            return "node " + node + " does not take part";
+        Optional<LinkFailure> link = cluster.survey().linkFailure(p.leader(), node);
+        if (link.isPresent()) {
+            return new Lag(
+                    "its leader, node " + p.leader() + ", cannot replicate to " + name + ": "
+                            + link.get().getError(),
+                    NextSteps.forLink(p.leader(), node, link.get()));
+        }
+        if (isDiskFull(node)) {
+            return new Lag("the disk of " + name + " is full", NextSteps.FREE_SPACE);
+        }
+        String check = watch(topic.name() + ":" + p.partition()) + "; if nothing changes, see the logs of nodes "
+                + p.leader() + " and " + node;
+        if (image.broker(node)
+                .filter(b -> b.isDamaged(new ReplicaId(topic.id(), p.partition())))
+                .isPresent()) {
+            return new Lag("the copy of " + name + " is damaged and must be rebuilt", check);
         }
         ReplicaState state = seen.getReplicasList().stream()
                 .filter(replica -> replica.getNodeId() == node)
                 .findFirst()
                 .orElse(ReplicaState.getDefaultInstance());
         return switch (state.getSession()) {
-            case REPLICA_SESSION_CATCH_UP, REPLICA_SESSION_STREAM ->
-                state.getLagRecords() > 0
-                        ? "node " + node + " catches up, " + state.getLagRecords() + " records behind"
-                        : "node " + node + " has everything, and counts again when it has been steady for a while";
+            case REPLICA_SESSION_CATCH_UP, REPLICA_SESSION_STREAM -> streaming(name, state, check);
             case REPLICA_SESSION_PROBE, REPLICA_SESSION_TRUNCATING ->
-                "node " + node + " and its leader, node " + p.leader() + ", agree on where its log goes on";
-            default -> "its leader, node " + p.leader() + ", does not tell how far node " + node + " is";
+                new Lag(
+                        name + " and its leader, node " + p.leader() + ", have not yet found where their logs match",
+                        check);
+            default -> new Lag("its leader, node " + p.leader() + ", does not tell how far " + name + " is", check);
         };
+    }
+
+    /** Only a measured rate that shrinks the lag counts as progress. */
+    private static Lag streaming(String name, ReplicaState state, String check) {
+        if (state.getLagRecords() <= 0) {
+            return new Lag(name + " has every record, but has not rejoined the ISR yet", check);
+        }
+        String behind = name + " is " + state.getLagRecords() + " records behind";
+        if (state.getFallsBehind() && state.getBytesPerSecond() > 0) {
+            return new Lag(
+                    behind + ", and producers write faster than it copies",
+                    "slow the producers down, or check the disk and the network of " + name);
+        }
+        return state.getBytesPerSecond() > 0
+                ? new Lag(behind + " and catches up at " + state.getBytesPerSecond() + " bytes/s", "")
+                : new Lag(behind, check);
+    }
+
+    private static String watch(String partition) {
+        return "watch `varve partition state " + partition + " --watch`";
     }
 
     private static ClusterProblem moving(MetadataImage image, TopicImage topic, PartitionImage p) {

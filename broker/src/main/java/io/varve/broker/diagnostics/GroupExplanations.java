@@ -46,6 +46,20 @@ final class GroupExplanations {
                 .build();
     }
 
+    /** @param group has the error that its coordinator could not be asked */
+    static ExplainResponse withoutCoordinator(GroupDescription group) {
+        return ExplainResponse.newBuilder()
+                .setSummary("group " + group.getGroup() + " cannot be described")
+                .addProblems(problem(
+                        group,
+                        "COORDINATOR_NOT_AVAILABLE",
+                        "its members can neither join nor commit offsets: "
+                                + group.getError().getMessage(),
+                        UNKNOWN,
+                        "`varve cluster health`"))
+                .build();
+    }
+
     private static List<ClusterProblem> problems(String name, GroupDescription group, long lag, long oldestMs) {
         List<ClusterProblem> problems = new ArrayList<>();
         if (group.getMembersCount() == 0 && lag > 0) {

@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.diagnostics;
 
+import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.admin.NodeListings;
 import io.varve.broker.admin.PartitionListings;
+import io.varve.broker.admin.StaleMetadata;
 import io.varve.broker.admin.WaitReasons;
+import io.varve.broker.inspection.NodeSurvey;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.internal.v1.InspectDiskResponse;
+import io.varve.proto.internal.v1.LinkFailure;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.DescribeQuorumResponse;
@@ -21,6 +25,10 @@ import io.varve.proto.v1.QuorumMemberState;
 import io.varve.proto.v1.QuorumRole;
 import io.varve.proto.v1.QuorumSummary;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,26 +40,43 @@ import java.util.stream.Stream;
 /** Finds the cluster's problems from one image, the quorum's state and the reports of the nodes. <i>Confined to one call.</i> */
 final class HealthCheck {
 
+    static final String RESTORE_QUORUM = "restore the metadata quorum first";
+
     private static final long UNKNOWN = -1;
 
+    /** Links reconnect within seconds after a start, so a shorter outage is not worth a notice. */
+    private static final long LINK_NOTICE_MILLIS = 10_000;
+
+    private final ClusterSnapshot cluster;
     private final MetadataImage image;
+    private final NodeSurvey survey;
     private final FencedNodeTracker fenced;
-    private final Map<Integer, InspectDiskResponse> reports;
     private final DescribeClusterResponse.Builder answer = DescribeClusterResponse.newBuilder();
     private final PartitionCounts.Builder counts = PartitionCounts.newBuilder();
     private final Map<Integer, Integer> replicasOfFenced = new TreeMap<>();
     private final Set<Integer> missingInSync = new TreeSet<>();
 
-    /** @param reports of the nodes that answered */
-    HealthCheck(MetadataImage image, FencedNodeTracker fenced, Map<Integer, InspectDiskResponse> reports) {
-        this.reports = reports;
-        this.image = image;
+    /** How many partitions each follower is out of sync with, by their leader. */
+    private final Map<Link, Integer> outOfSync = new HashMap<>();
+
+    private String offlineStep = "";
+    private boolean awaitsOperator;
+
+    private record Link(int leader, int follower) {}
+
+    HealthCheck(ClusterSnapshot cluster, FencedNodeTracker fenced) {
+        this.cluster = cluster;
+        this.image = cluster.image();
+        this.survey = cluster.survey();
         this.fenced = fenced;
     }
 
-    DescribeClusterResponse describe(String clusterId, int nodeId, DescribeQuorumResponse quorum) {
+    DescribeClusterResponse describe(String clusterId) {
+        DescribeQuorumResponse quorum = cluster.quorum();
+        List<BrokerImage> down = new ArrayList<>();
         for (BrokerImage broker : image.brokers().values()) {
-            if (broker.fenced()) {
+            if (broker.fenced() || cluster.isMissing(broker.id())) {
+                down.add(broker);
                 answer.addFencedNodes(broker.id());
                 replicasOfFenced.put(broker.id(), 0);
             } else {
@@ -60,31 +85,21 @@ final class HealthCheck {
         }
         image.topics().all().forEach(this::count);
         quorumProblems(quorum);
-        Set<Integer> seen = new TreeSet<>(Set.of(nodeId)); // The node that responds is running.
-        quorum.getMembersList().stream().filter(this::isHeardSinceItsFencing).forEach(m -> seen.add(m.getNodeId()));
-        image.brokers().values().stream()
-                .filter(BrokerImage::fenced)
-                .forEach(broker -> nodeProblem(broker, seen.contains(broker.id())));
-        reports.forEach((node, report) -> diskProblem(node, report.getDisk()));
+        down.forEach(this::nodeProblem);
+        survey.reports().forEach((node, report) -> diskProblem(node, report.getDisk()));
+        answer.getAliveNodesList().forEach(this::linkProblem);
         image.brokers().values().stream().filter(b -> !b.damaged().isEmpty()).forEach(this::damageProblem);
         partitionProblems();
         listenerNotices();
         Set<Integer> voters = voters(quorum).map(QuorumMember::getNodeId).collect(Collectors.toSet());
         int common = FeatureLevels.common(image, voters);
+        answer.addAllNotices(DataLossNotices.of(image, System.currentTimeMillis()));
         answer.addAllNotices(PendingChangeNotices.of(image, common));
-        for (InspectDiskResponse report : reports.values()) {
-            for (ClusterProblem problem : report.getProblemsList()) {
-                if (NodeProblems.isNotice(problem)) {
-                    answer.addNotices(problem);
-                } else {
-                    answer.addProblems(problem);
-                }
-            }
-        }
+        survey.reports()
+                .forEach((node, report) -> report.getProblemsList().forEach(problem -> reported(node, problem)));
         return answer.setClusterId(clusterId)
-                .setNodeId(nodeId)
-                .setControllerId(
-                        quorum.getLeader() == 0 ? 0 : image.controller().nodeId())
+                .setNodeId(survey.self())
+                .setControllerId(cluster.isStale() ? 0 : image.controller().nodeId())
                 .setMetadataIndex(image.index())
                 .setQuorum(summary(quorum))
                 .setPartitions(counts)
@@ -94,23 +109,55 @@ final class HealthCheck {
                 .build();
     }
 
+    private void reported(int node, ClusterProblem problem) {
+        if (NodeProblems.isNotice(problem)) {
+            answer.addNotices(problem);
+        } else if (NodeProblems.isLostDisk(problem) && cluster.isStale()) { // Only a quorum can replace a voter.
+            answer.addProblems(problem.toBuilder()
+                    .setMessage("node " + node + " has lost the disk that held its vote in the metadata quorum")
+                    .setNextStep(
+                            StaleMetadata.needsRecovery(cluster)
+                                    ? StaleMetadata.nextStep(cluster)
+                                    : "restore the quorum first, then " + problem.getNextStep()));
+        } else {
+            answer.addProblems(problem);
+        }
+    }
+
     private void count(TopicImage topic) {
         counts.setTopics(counts.getTopics() + (topic.internal() ? 0 : 1));
         for (PartitionImage partition : topic.partitions()) {
             counts.setTotal(counts.getTotal() + 1);
-            counts.setOffline(counts.getOffline() + (partition.hasLeader() ? 0 : 1));
-            counts.setUnderMinIsr(counts.getUnderMinIsr() + (PartitionListings.isUnderMinIsr(partition) ? 1 : 0));
-            counts.setNotPreferredLeader(counts.getNotPreferredLeader()
-                    + (PartitionListings.hasOtherThanPreferredLeader(partition) ? 1 : 0));
-            if (PartitionListings.isUnderReplicated(partition)) {
+            if (!cluster.hasLeader(partition)) {
+                countOffline(topic, partition);
+            }
+            if (cluster.inSync(partition).size() < partition.effectiveMinIsr()) {
+                counts.setUnderMinIsr(counts.getUnderMinIsr() + 1);
+            }
+            if (PartitionListings.hasOtherThanPreferredLeader(partition)) {
+                counts.setNotPreferredLeader(counts.getNotPreferredLeader() + 1);
+            }
+            List<Integer> missing = cluster.outOfSync(partition);
+            if (!missing.isEmpty()) {
                 counts.setUnderReplicated(counts.getUnderReplicated() + 1);
-                missingInSync.addAll(partition.outOfSync());
+                missingInSync.addAll(missing);
+                missing.forEach(node -> outOfSync.merge(new Link(partition.leader(), node), 1, Integer::sum));
             }
             partition.replicas().forEach(node -> replicasOfFenced.computeIfPresent(node, (id, n) -> n + 1));
         }
     }
 
-    private static QuorumSummary summary(DescribeQuorumResponse quorum) {
+    /** The next step is that of the first offline partition, or of the first that waits for an operator. */
+    private void countOffline(TopicImage topic, PartitionImage partition) {
+        counts.setOffline(counts.getOffline() + 1);
+        boolean awaits = NextSteps.awaitsOperator(topic, partition);
+        if (offlineStep.isEmpty() || (awaits && !awaitsOperator)) {
+            awaitsOperator = awaits;
+            offlineStep = cluster.isStale() ? RESTORE_QUORUM : NextSteps.forOfflinePartition(cluster, topic, partition);
+        }
+    }
+
+    private QuorumSummary summary(DescribeQuorumResponse quorum) {
         List<QuorumMember> voters = voters(quorum).toList();
         List<QuorumMember> reachable = voters.stream()
                 .filter(member -> member.getState() == QuorumMemberState.QUORUM_MEMBER_STATE_REACHABLE)
@@ -118,7 +165,7 @@ final class HealthCheck {
         return QuorumSummary.newBuilder()
                 .setLeader(quorum.getLeader())
                 .setTerm(quorum.getTerm())
-                .setVoters(voters.size())
+                .setVoters(voters.isEmpty() ? cluster.voters().size() : voters.size())
                 .setReachableVoters(reachable.size())
                 .setMaxLag(
                         reachable.stream().mapToLong(QuorumMember::getLag).max().orElse(0))
@@ -130,14 +177,10 @@ final class HealthCheck {
     }
 
     private void quorumProblems(DescribeQuorumResponse quorum) {
-        if (quorum.getLeader() == 0) {
-            addProblem(
-                    "QUORUM_UNAVAILABLE",
-                    "",
-                    "the metadata quorum has no leader: no topic can be changed, no leader elected",
-                    UNKNOWN,
-                    counts.getTotal(),
-                    "start those of its voters that do not run; `varve quorum status`");
+        if (cluster.isStale()) {
+            ClusterProblem stale = cluster.staleMetadata();
+            answer.setStaleMetadata(stale).addProblems(stale);
+            return;
         }
         for (QuorumMember member : quorum.getMembersList()) {
             boolean isFenced = replicasOfFenced.containsKey(member.getNodeId());
@@ -148,43 +191,76 @@ final class HealthCheck {
                         "node " + member.getNodeId() + " does not answer the leader of the metadata quorum",
                         member.getLastContactMs(),
                         0,
-                        "see to its Raft port; if the disk with its vote is gone for good: `varve quorum replace "
+                        "check that the other voters can resolve and reach its Raft port; if the disk with its vote is gone for good: `varve quorum replace "
                                 + member.getNodeId() + "`");
             }
         }
     }
 
-    private boolean isHeardSinceItsFencing(QuorumMember voter) {
-        return voter.getLastContactMs() >= 0
-                && fenced.of(voter.getNodeId())
-                        .filter(downtime -> voter.getLastContactMs() < downtime.toMillis())
-                        .isPresent();
+    private void nodeProblem(BrokerImage broker) {
+        int id = broker.id();
+        InspectDiskResponse report = survey.report(id);
+        String reason = "BROKER_DOWN";
+        String what;
+        String next;
+        if (!report.getStarting().isEmpty()) {
+            what = " runs, but has not finished its start: " + report.getStarting();
+            next = cluster.isStale() ? RESTORE_QUORUM : "if its start does not finish, see its log";
+        } else if (broker.liveness().directoryOffline()) {
+            reason = "KAFKA_STORAGE_ERROR";
+            what = " took its data directory offline after a failure"
+                    + (report.hasDisk() ? "; " + report.getDisk().getMessage() : "");
+            next = "see to its disk, then start it again";
+        } else if (broker.liveness().shuttingDown()) {
+            what = " was stopped";
+            next = "start it again; `varve broker list`";
+        } else if (survey.isServing(id)) {
+            what = " runs, but the controller has fenced it"
+                    + survey.linkFailure(id, image.controller().nodeId())
+                            .map(link -> "; its link to the controller fails: " + link.getError())
+                            .orElse("");
+            next = cluster.isStale()
+                    ? RESTORE_QUORUM
+                    : "check its load, its log, and that it can reach the peer port of node "
+                            + image.controller().nodeId();
+        } else {
+            String error = survey.error(id).orElse(NodeSurvey.NO_RESPONSE);
+            what = (broker.fenced() ? " does not answer the controller" : " does not answer node " + survey.self())
+                    + " (" + error + ")";
+            next = NextSteps.forSilentNode(id, error);
+        }
+        long sinceMs = fenced.of(id).map(Duration::toMillis).orElse(UNKNOWN);
+        addProblem(reason, "broker=" + id, "node " + id + what, sinceMs, replicasOfFenced.getOrDefault(id, 0), next);
     }
 
-    /** @param runs whether its process is known to run; if false, it may still be running */
-    private void nodeProblem(BrokerImage broker, boolean runs) {
-        boolean offline = broker.liveness().directoryOffline();
-        InspectDiskResponse report = reports.get(broker.id());
-        String what = offline
-                ? " took its data directory offline after a failure"
-                        + (report == null ? "" : "; " + report.getDisk().getMessage())
-                : broker.liveness().shuttingDown()
-                        ? " was stopped"
-                        : runs
-                                ? " runs, but does not take part: it starts, or is too busy to answer the controller"
-                                : " does not answer the controller";
-        String next = broker.liveness().shuttingDown()
-                ? "start it again; `varve broker list`"
-                : runs
-                        ? "clears by itself when it can answer; if it does not, its log says why"
-                        : "start it if it does not run, else see its log; `varve broker list`";
-        addProblem(
-                offline ? "KAFKA_STORAGE_ERROR" : "BROKER_DOWN",
-                "broker=" + broker.id(),
-                "node " + broker.id() + what,
-                fenced.of(broker.id()).map(Duration::toMillis).orElse(UNKNOWN),
-                replicasOfFenced.getOrDefault(broker.id(), 0),
-                offline ? "see to its disk, then start it again" : next);
+    /** Reports the links that fail to reach a live node: as a problem if they keep replicas out of sync, otherwise as a notice. */
+    private void linkProblem(int node) {
+        Map<Integer, LinkFailure> failures = new TreeMap<>();
+        answer.getAliveNodesList()
+                .forEach(from -> survey.linkFailure(from, node).ifPresent(link -> failures.put(from, link)));
+        if (failures.isEmpty()) {
+            return;
+        }
+        int affected = failures.keySet().stream()
+                .mapToInt(from -> outOfSync.getOrDefault(new Link(from, node), 0))
+                .sum();
+        var oldest = Collections.max(
+                failures.entrySet(),
+                Comparator.comparingLong(link -> link.getValue().getDownMs()));
+        LinkFailure link = oldest.getValue();
+        ClusterProblem problem = problem(
+                "LINK_DOWN",
+                "broker=" + node,
+                "%s cannot replicate to node %d: %s"
+                        .formatted(WaitReasons.named(failures.keySet()), node, link.getError()),
+                link.getDownMs(),
+                affected,
+                NextSteps.forLink(oldest.getKey(), node, link));
+        if (affected > 0) {
+            answer.addProblems(problem);
+        } else if (link.getDownMs() >= LINK_NOTICE_MILLIS) {
+            answer.addNotices(problem);
+        }
     }
 
     private void diskProblem(int node, NodeDisk disk) {
@@ -193,14 +269,14 @@ final class HealthCheck {
             return;
         }
         int replicas = NodeListings.count(image, p -> p.replicas().contains(node));
-        String room = "delete topics, lower their retention, or give it a larger disk; ";
         addProblem(
                 full ? "DISK_FULL" : "DISK_NEARLY_FULL",
                 "broker=" + node,
                 disk.getMessage(),
                 UNKNOWN,
                 replicas,
-                room + (full ? "appends go on by themselves then" : "producers are slowed down until then"));
+                NextSteps.FREE_SPACE
+                        + (full ? "; appends are refused until then" : "; producers are slowed down until then"));
     }
 
     /** A damaged replica is being rebuilt if its partition has a leader. */
@@ -218,7 +294,7 @@ final class HealthCheck {
                 UNKNOWN,
                 all,
                 alone == 0
-                        ? "clears when they are copied anew; the node's log names the files"
+                        ? "the node's log names the files; `varve why TOPIC` shows whether they are being copied from their leaders"
                         : "start a node that has another copy, or restore the files that the node's log names");
     }
 
@@ -235,7 +311,7 @@ final class HealthCheck {
                     counts.getOffline() + " partitions have no leader and can neither be read nor written",
                     since,
                     counts.getOffline(),
-                    "start the nodes that hold them, if they do not run; `varve partition list --offline`");
+                    cluster.isStale() ? offlineStep : offlineStep + "; `varve partition list --offline` lists them");
         }
         if (counts.getUnderMinIsr() > 0) {
             addProblem(
@@ -244,21 +320,27 @@ final class HealthCheck {
                     counts.getUnderMinIsr() + " partitions have fewer replicas in sync than min.insync.replicas",
                     since,
                     counts.getUnderMinIsr(),
-                    "writes with acks=all wait; `varve partition list --under-min-isr`");
+                    "writes with acks=all wait; " + replicaStep("--under-min-isr"));
         }
         if (counts.getUnderReplicated() > 0) {
-            String next = replicasOfFenced.keySet().containsAll(missingInSync)
-                    ? "clears when broker %s returns; `varve partition list --under-replicated`"
-                            .formatted(WaitReasons.nodes(missingInSync))
-                    : "clears when the replicas have caught up; `varve partition list --under-replicated`";
             addProblem(
                     "UNDER_REPLICATED",
                     "",
                     counts.getUnderReplicated() + " partitions have fewer replicas in sync than replicas",
                     since,
                     counts.getUnderReplicated(),
-                    next);
+                    replicaStep("--under-replicated"));
         }
+    }
+
+    private String replicaStep(String filter) {
+        if (cluster.isStale()) {
+            return RESTORE_QUORUM;
+        }
+        String list = "`varve partition list " + filter + "`";
+        return !missingInSync.isEmpty() && replicasOfFenced.keySet().containsAll(missingInSync)
+                ? "bring " + WaitReasons.named(missingInSync) + " back; " + list
+                : list + " lists them; `varve why TOPIC` shows whether they are catching up";
     }
 
     /** This is only a notice, because an operator who adds a listener waits for a healthy cluster before each restart. */

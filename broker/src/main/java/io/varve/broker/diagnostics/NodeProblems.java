@@ -2,6 +2,7 @@
 package io.varve.broker.diagnostics;
 
 import io.varve.broker.data.MemoryBudget;
+import io.varve.broker.inspection.NodeSurvey;
 import io.varve.proto.v1.ClusterProblem;
 import java.util.Optional;
 import java.util.Set;
@@ -23,7 +24,7 @@ public final class NodeProblems {
     /** Returns empty for a warning that the health check reports in its own words. */
     public static Optional<ClusterProblem> ofWarning(int nodeId, String reason, String message) {
         String nextStep = switch (reason) {
-            case "DISK_LOST" -> "`varve quorum replace " + nodeId + "`";
+            case NodeSurvey.DISK_LOST -> "`varve quorum replace " + nodeId + "`";
             case "CERTIFICATE_PROBLEM", EXPIRING -> "`varve cert status`";
             default -> "see the log of node " + nodeId;
         };
@@ -55,6 +56,10 @@ public final class NodeProblems {
                 budget.kind() + EXHAUSTED,
                 budget.describe(),
                 cause + ", raise " + budget.kind().setting() + " and the node's direct memory");
+    }
+
+    static boolean isLostDisk(ClusterProblem problem) {
+        return problem.getReason().equals(NodeSurvey.DISK_LOST);
     }
 
     static boolean isExhaustedBudget(ClusterProblem problem) {

@@ -11,7 +11,9 @@ import io.varve.proto.v1.ConfigValue;
 import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.NodeCertificate;
 import io.varve.proto.v1.NodeDisk;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -36,6 +38,9 @@ public interface LocalNodeState {
 
     /** Completes when this node's replicas have applied the metadata up to this index. */
     CompletableFuture<Void> whenApplied(long metadataIndex);
+
+    /** How long this node has had no contact with the metadata quorum; empty while it has contact. */
+    Optional<Duration> metadataAge();
 
     /** The disk, the traffic and the problems of this node. */
     InspectDiskResponse report();

@@ -26,12 +26,16 @@ import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.QuorumMemberState;
 import io.varve.transport.CallFailure;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /** Queries this node directly, and other nodes through their peer ports. Futures complete on any thread. <i>Thread-safe.</i> */
@@ -126,34 +130,87 @@ public final class NodeQueries implements LeaderQueries {
 
     /** The reports of the nodes that answer, by node id. A node whose directory failed is fenced, but still reports. Never fails. */
     public CompletableFuture<Map<Integer, InspectDiskResponse>> reports(MetadataImage image) {
+        List<Integer> nodes =
+                ids(image, node -> !node.fenced() || node.liveness().directoryOffline());
         return fanOut(
-                image,
-                node -> !node.fenced() || node.liveness().directoryOffline(),
-                InspectDiskRequest.getDefaultInstance(),
-                REPORT_TIMEOUT,
-                local.report());
+                nodes, InspectDiskRequest.getDefaultInstance(), REPORT_TIMEOUT, local.report(), (node, failure) -> {});
+    }
+
+    /** Probes every registered node and every voter, whatever the metadata says about it. Never fails. */
+    public CompletableFuture<NodeSurvey> survey(MetadataImage image) {
+        Set<Integer> nodes = new TreeSet<>(image.brokers().keySet());
+        nodes.addAll(local.voters());
+        nodes.add(nodeId);
+        Map<Integer, Throwable> failures = new ConcurrentSkipListMap<>();
+        var request = InspectDiskRequest.newBuilder().setAcceptsStarting(true).build();
+        return fanOut(nodes, request, REPORT_TIMEOUT, local.report(), failures::put)
+                .thenApply(reports -> {
+                    Map<Integer, String> errors = new TreeMap<>();
+                    failures.forEach((node, failure) -> {
+                        if (beginsWith(failure, "UNIMPLEMENTED")
+                                || beginsWith(
+                                        failure,
+                                        "it is still starting")) { // A node of an older release responds so until it
+                            // has started.
+                            reports.put(
+                                    node,
+                                    InspectDiskResponse.newBuilder()
+                                            .setStarting("the node is starting")
+                                            .build());
+                        } else {
+                            errors.put(
+                                    node,
+                                    beginsWith(failure, "DEADLINE_EXCEEDED") ? NodeSurvey.NO_RESPONSE : text(failure));
+                        }
+                    });
+                    return new NodeSurvey(nodeId, reports, errors);
+                });
     }
 
     /** Sends the request to all live nodes, and returns the responses by node id, with {@code own} for this node. Never fails. */
     public <R extends Message> CompletableFuture<Map<Integer, R>> ofLiveNodes(
             MetadataImage image, Message request, R own) {
-        return fanOut(image, node -> node.id() == nodeId || !node.fenced(), request, TIMEOUT, own);
+        List<Integer> nodes = ids(image, node -> node.id() == nodeId || !node.fenced());
+        return fanOut(nodes, request, TIMEOUT, own, (node, failure) -> {});
+    }
+
+    private static List<Integer> ids(MetadataImage image, Predicate<BrokerImage> filter) {
+        return image.brokers().values().stream()
+                .filter(filter)
+                .map(BrokerImage::id)
+                .toList();
     }
 
     private <R extends Message> CompletableFuture<Map<Integer, R>> fanOut(
-            MetadataImage image, Predicate<BrokerImage> filter, Message request, Duration timeout, R own) {
+            Collection<Integer> nodes,
+            Message request,
+            Duration timeout,
+            R own,
+            BiConsumer<Integer, Throwable> onFailure) {
         @SuppressWarnings("unchecked") // Generated messages are final classes.
         Class<R> type = (Class<R>) own.getClass();
         Map<Integer, R> responses = new ConcurrentSkipListMap<>();
-        List<CompletableFuture<Void>> calls = image.brokers().values().stream()
-                .filter(filter)
-                .map(BrokerImage::id)
+        List<CompletableFuture<Void>> calls = nodes.stream()
                 .map(id -> (id == nodeId
                                 ? CompletableFuture.completedFuture(own)
                                 : peers.call(id, request, type, timeout))
-                        .thenAccept(response -> responses.put(id, response)))
+                        .thenAccept(response -> responses.put(id, response))
+                        .exceptionally(failure -> {
+                            onFailure.accept(id, failure);
+                            return null;
+                        }))
                 .toList();
-        return Futures.all(calls).handle((done, ignored) -> responses);
+        return Futures.all(calls).thenApply(done -> responses);
+    }
+
+    /** The message of a failed call begins with the name of its status. */
+    private static boolean beginsWith(Throwable failure, String prefix) {
+        return String.valueOf(BrokerException.unwrap(failure).getMessage()).startsWith(prefix);
+    }
+
+    private static String text(Throwable failure) {
+        Throwable cause = BrokerException.unwrap(failure);
+        return cause.getCause() == null ? String.valueOf(cause.getMessage()) : CallFailure.text(cause.getCause());
     }
 
     private static Error unanswered(int node, String role, Throwable failure) {
@@ -161,10 +218,9 @@ public final class NodeQueries implements LeaderQueries {
     }
 
     private static Error silent(int node, String message, Throwable failure) {
-        Throwable cause = BrokerException.unwrap(failure);
         return ErrorReasons.error(
                 ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
-                message + ": " + (cause.getCause() == null ? cause.getMessage() : CallFailure.text(cause.getCause())),
+                message + ": " + text(failure),
                 "varve broker list shows whether it is alive",
                 Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("broker", Integer.toString(node)));

@@ -4,8 +4,10 @@ package io.varve.broker.diagnostics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.admin.PartitionDescriptions;
 import io.varve.broker.fixture.TestImage;
+import io.varve.broker.inspection.NodeSurvey;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
 import io.varve.proto.v1.DescribeClusterResponse;
@@ -14,6 +16,7 @@ import io.varve.proto.v1.ExplainResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -30,11 +33,16 @@ class ExplanationsTest {
             .partition("orders", 1, List.of(1, 2, 5), List.of(1, 2))
             .partition("orders", 0, List.of(5, 3), List.of())
             .get();
+    private final ClusterSnapshot cluster = new ClusterSnapshot(
+            image,
+            Set.of(1),
+            DescribeQuorumResponse.newBuilder().setLeader(1).build(),
+            new NodeSurvey(1, Map.of(), Map.of()));
 
     @Test
     void shouldNotCallAPartitionUnderReplicatedForWhatAMoveAdds() {
-        DescribeClusterResponse health = new HealthCheck(image, new FencedNodeTracker(() -> image, () -> 0), Map.of())
-                .describe("id", 1, DescribeQuorumResponse.getDefaultInstance());
+        DescribeClusterResponse health =
+                new HealthCheck(cluster, new FencedNodeTracker(() -> image, () -> 0)).describe("id");
 
         assertThat(health.getPartitions().getUnderReplicated()).isEqualTo(2);
         assertThat(health.getNoticesList())
@@ -60,11 +68,10 @@ class ExplanationsTest {
     }
 
     private ExplainResponse explain(OptionalInt partition) {
-        return new Explanations(
-                        new FencedNodeTracker(() -> image, () -> 0),
-                        new PartitionDescriptions((topic, any) ->
-                                CompletableFuture.completedFuture(InspectPartitionResponse.getDefaultInstance())))
-                .ofTopic(image, "orders", partition)
+        var descriptions = new PartitionDescriptions(
+                (topic, any) -> CompletableFuture.completedFuture(InspectPartitionResponse.getDefaultInstance()));
+        return new Explanations(cluster, new FencedNodeTracker(() -> image, () -> 0))
+                .ofTopic("orders", partition, descriptions)
                 .join();
     }
 }

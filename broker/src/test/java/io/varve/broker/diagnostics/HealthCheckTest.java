@@ -4,8 +4,10 @@ package io.varve.broker.diagnostics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.admin.NodeListings;
 import io.varve.broker.fixture.TestImage;
+import io.varve.broker.inspection.NodeSurvey;
 import io.varve.broker.inspection.QuorumDescriptions;
 import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.QuorumState;
@@ -66,14 +68,15 @@ class HealthCheckTest {
         assertThat(answer.getProblemsList())
                 .extracting(ClusterProblem::getReason)
                 .containsExactly("BROKER_DOWN", "UNDER_REPLICATED");
-        assertThat(answer.getProblems(1).getNextStep()).contains("broker 3 returns");
+        assertThat(answer.getProblems(1).getNextStep()).contains("bring node 3 back");
         assertThat(answer.getQuorum().getReachableVoters()).isEqualTo(2);
     }
 
     @Test
     void shouldTellToStartANodeOnlyIfItMayNotRun() {
         become(whole().node(1, true).node(2, true).node(3, true));
-        nowNanos.set(5_000_000_000L);
+        disks.put(1, disk(NodeDiskStatus.NODE_DISK_STATUS_OK, ""));
+        disks.put(2, disk(NodeDiskStatus.NODE_DISK_STATUS_OK, ""));
 
         DescribeClusterResponse answer = describe(quorum(1, 10, 41_000));
 
@@ -81,10 +84,10 @@ class HealthCheckTest {
                 .filteredOn(problem -> problem.getReason().equals("BROKER_DOWN"))
                 .extracting(ClusterProblem::getNextStep)
                 .satisfiesExactly(
-                        // The one that answers, one whose vote is heard, and one of which nothing is known.
+                        // Nodes 1 and 2 answer the probe, and node 3 does not.
                         next -> assertThat(next).doesNotContain("start"),
                         next -> assertThat(next).doesNotContain("start"),
-                        next -> assertThat(next).startsWith("start it if it does not run, else see its log"));
+                        next -> assertThat(next).startsWith("start node 3 if it does not run"));
     }
 
     @Test
@@ -217,8 +220,14 @@ class HealthCheckTest {
     }
 
     private DescribeClusterResponse describe(QuorumState quorum) {
-        return new HealthCheck(image, absences, disks)
-                .describe("cluster", 1, QuorumDescriptions.describe(quorum, image));
+        return new HealthCheck(
+                        new ClusterSnapshot(
+                                image,
+                                Set.copyOf(ALL),
+                                QuorumDescriptions.describe(quorum, image),
+                                new NodeSurvey(1, disks, Map.of())),
+                        absences)
+                .describe("cluster");
     }
 
     private static QuorumState quorum(int leader, long secondMillis, long thirdMillis) {

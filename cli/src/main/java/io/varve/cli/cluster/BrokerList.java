@@ -6,6 +6,7 @@ import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
+import io.varve.cli.StaleMetadataWarning;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.client.VarveClient;
@@ -18,7 +19,11 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(name = "list", aliases = "ls", description = "Show the nodes and what each of them does.")
+@Command(
+        name = "list",
+        aliases = "ls",
+        description = "Show the nodes and what each of them does.",
+        footer = {"", StaleMetadataWarning.HELP})
 final class BrokerList implements Callable<Integer> {
     private final Console console;
 
@@ -41,7 +46,7 @@ final class BrokerList implements Callable<Integer> {
                     () -> AdminMessages.of(client).clusterMessages().listNodes().join());
         }
         console.print(output.json() ? ProtoJson.of(nodes) + "\n" : render(nodes));
-        return ExitStatus.OK.code();
+        return StaleMetadataWarning.finish(nodes.getStaleMetadata(), ExitStatus.OK.code(), console);
     }
 
     static String render(ListNodesResponse nodes) {
@@ -78,6 +83,9 @@ final class BrokerList implements Callable<Integer> {
     }
 
     private static String status(NodeListing node) {
+        if (!node.getProbeError().isEmpty()) {
+            return "unreachable";
+        }
         return node.getStatus()
                 .name()
                 .replace("NODE_STATUS_", "")

@@ -24,6 +24,11 @@ final class HealthReport {
                         cluster.getHealthy()
                                 ? "yes"
                                 : "no (%d problem%s)".formatted(problems, problems == 1 ? "" : "s"));
+        if (cluster.hasStaleMetadata()) {
+            long ageMs = cluster.getStaleMetadata().getSinceMs();
+            text += "metadata    STALE%s: node %d has no contact with a quorum, so it has probed the nodes%n"
+                    .formatted(ageMs < 0 ? "" : ", " + Units.span(ageMs) + " old", cluster.getNodeId());
+        }
         text += "brokers     %d/%d alive   controller %s%s%n"
                 .formatted(
                         cluster.getAliveNodesCount(),

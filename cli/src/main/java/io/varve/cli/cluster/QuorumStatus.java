@@ -55,6 +55,11 @@ final class QuorumStatus implements Callable<Integer> {
         if (quorum.hasError() && !output.json()) {
             Failures.print(Failures.of(quorum.getError()), false, console);
         }
+        if (quorum.getLeader() == 0 && !output.json()) {
+            console.err()
+                    .println(
+                            "The quorum has no leader. `varve cluster health` probes the voters and names those to start.");
+        }
         return (quorum.getLeader() == 0 || quorum.hasError() ? ExitStatus.UNHEALTHY : ExitStatus.OK).code();
     }
 

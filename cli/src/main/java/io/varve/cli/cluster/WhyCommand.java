@@ -76,9 +76,13 @@ public final class WhyCommand implements Callable<Integer> {
             case "topic" -> List.of(ask(client, topic(name)));
             case "group" -> List.of(ask(client, ExplainRequest.newBuilder().setGroup(name)));
             case "" -> unnamed(client);
-            default ->
-                throw CommandFailure.usage(
-                        "'" + thing + "' is neither node/N, topic/NAME nor group/NAME", "see varve why --help");
+            default -> {
+                if (!name.matches("\\d{1,9}")) {
+                    throw CommandFailure.usage(
+                            "'" + thing + "' is neither node/N, topic/NAME nor group/NAME", "see varve why --help");
+                }
+                yield List.of(ask(client, topic(thing)));
+            }
         };
     }
 
@@ -95,7 +99,9 @@ public final class WhyCommand implements Callable<Integer> {
         // A group may be called as the topic that it reads.
         List<ExplainResponse> found = new ArrayList<>();
         find(client, topic(thing)).ifPresent(found::add);
-        find(client, ExplainRequest.newBuilder().setGroup(thing)).ifPresent(found::add);
+        find(client, ExplainRequest.newBuilder().setGroup(thing))
+                .filter(group -> found.isEmpty() || !lacksCoordinator(group))
+                .ifPresent(found::add);
         if (found.isEmpty()) {
             throw new CommandFailure(
                     ExitStatus.NOT_FOUND,
@@ -104,6 +110,12 @@ public final class WhyCommand implements Callable<Integer> {
                     "varve topic list and varve group list show them");
         }
         return found;
+    }
+
+    /** Without its coordinator, it is unknown whether the group exists. */
+    private static boolean lacksCoordinator(ExplainResponse group) {
+        return group.getProblemsList().stream()
+                .anyMatch(problem -> problem.getReason().equals("COORDINATOR_NOT_AVAILABLE"));
     }
 
     private static ExplainRequest.Builder node(String number) {

@@ -7,6 +7,7 @@ import io.varve.cli.ItemFailures;
 import io.varve.cli.NodeIds;
 import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
+import io.varve.cli.StaleMetadataWarning;
 import io.varve.cli.Table;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
@@ -26,7 +27,11 @@ import picocli.CommandLine.Parameters;
         name = "list",
         aliases = "ls",
         description = "Show partitions: who holds, leads and is in sync.",
-        footer = {"", "With several of the conditions a partition is shown that any one of them holds for."})
+        footer = {
+            "",
+            "With several of the conditions a partition is shown that any one of them holds for.",
+            StaleMetadataWarning.HELP
+        })
 final class PartitionList implements Callable<Integer> {
     private final Console console;
 
@@ -90,7 +95,7 @@ final class PartitionList implements Callable<Integer> {
         } else if (!output.json() && (answer.getErrorsCount() < topics.size() || topics.isEmpty())) {
             console.print(render(answer.getPartitionsList()));
         }
-        return failures.finish(output.json(), console);
+        return StaleMetadataWarning.finish(answer.getStaleMetadata(), failures.finish(output.json(), console), console);
     }
 
     private ListPartitionsRequest request() {

@@ -7,11 +7,13 @@ import io.varve.cli.ItemFailures;
 import io.varve.cli.OutputOptions;
 import io.varve.cli.PartitionName;
 import io.varve.cli.ProtoJson;
+import io.varve.cli.StaleMetadataWarning;
 import io.varve.cli.WatchOptions;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.ClusterMessages;
+import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribePartitionResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.ListPartitionsResponse;
@@ -23,7 +25,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "state", description = "Show partitions as their leaders see them: how far each replica is.")
+@Command(
+        name = "state",
+        description = "Show partitions as their leaders see them: how far each replica is.",
+        footer = {"", StaleMetadataWarning.HELP})
 final class PartitionShow implements Callable<Integer> {
     private final Console console;
 
@@ -58,9 +63,13 @@ final class PartitionShow implements Callable<Integer> {
         List<CompletableFuture<DescribePartitionResponse>> asked =
                 partitions(admin).stream().map(admin::describePartition).toList();
         ItemFailures failures = new ItemFailures();
+        ClusterProblem stale = ClusterProblem.getDefaultInstance();
         List<String> reports = new ArrayList<>();
         for (CompletableFuture<DescribePartitionResponse> future : asked) {
             DescribePartitionResponse answer = connection.ask(console, future::join);
+            if (answer.hasStaleMetadata()) {
+                stale = answer.getStaleMetadata();
+            }
             failures.note(answer.hasError(), answer.getError());
             if (output.json()) {
                 reports.add(ProtoJson.of(answer));
@@ -75,7 +84,7 @@ final class PartitionShow implements Callable<Integer> {
         } else if (failures.isEmpty()) {
             console.println(reports.get(0));
         }
-        return failures.finish(output.json(), console);
+        return StaleMetadataWarning.finish(stale, failures.finish(output.json(), console), console);
     }
 
     private List<TopicPartition> partitions(ClusterMessages admin) {

@@ -7,6 +7,7 @@ import io.varve.client.TopicPartition;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Where logs begin and end at one moment, and what positions mean in them. A partition of which nothing is known begins and
@@ -18,15 +19,20 @@ public final class LogBounds {
     private final Map<TopicPartition, Long> starts;
     private final Map<TopicPartition, Long> watermarks;
 
-    private LogBounds(Admin admin, List<TopicPartition> partitions) {
+    private LogBounds(Admin admin, List<TopicPartition> partitions, @Nullable Map<TopicPartition, Long> ends) {
         this.admin = admin;
         this.partitions = List.copyOf(partitions);
         starts = resolve(Start.EARLIEST);
-        watermarks = resolve(Start.LATEST);
+        watermarks = ends == null ? resolve(Start.LATEST) : ends;
     }
 
     public static LogBounds ask(Admin admin, List<TopicPartition> partitions) {
-        return new LogBounds(admin, partitions);
+        return new LogBounds(admin, partitions, null);
+    }
+
+    /** Also works without a metadata quorum, see {@link ReadableEnds}. */
+    static LogBounds forReading(Admin admin, List<TopicPartition> partitions, List<String> notices) {
+        return new LogBounds(admin, partitions, ReadableEnds.of(admin, partitions, notices::add));
     }
 
     public long start(TopicPartition partition) {

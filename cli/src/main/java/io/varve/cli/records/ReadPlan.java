@@ -34,11 +34,11 @@ record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean
 
     static ReadPlan make(VarveClient client, Request request) {
         List<TopicPartition> partitions = partitions(client, request);
-        LogBounds bounds = LogBounds.ask(client.admin(), partitions);
+        List<String> notices = new ArrayList<>();
+        LogBounds bounds = LogBounds.forReading(client.admin(), partitions, notices);
         Map<TopicPartition, Long> begins = bounds.offsets(request.from());
         Map<TopicPartition, Long> ends = bounds.offsets(request.to());
         Map<TopicPartition, Range> ranges = new LinkedHashMap<>();
-        List<String> notices = new ArrayList<>();
         for (TopicPartition partition : partitions) {
             long start = bounds.start(partition);
             long watermark = bounds.end(partition);

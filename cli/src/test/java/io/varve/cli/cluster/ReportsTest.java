@@ -63,6 +63,15 @@ class ReportsTest {
     }
 
     @Test
+    void shouldSayHowOldStaleMetadataIs() {
+        var stale = WHOLE.toBuilder()
+                .setNodeId(1)
+                .setStaleMetadata(ClusterProblem.newBuilder().setSinceMs(41_000));
+
+        assertThat(HealthReport.render(stale.build())).contains("metadata    STALE, 41s old: node 1 has no contact");
+    }
+
+    @Test
     void shouldListProblemsWithWhatComesNext() {
         DescribeClusterResponse sick = WHOLE.toBuilder()
                 .setHealthy(false)

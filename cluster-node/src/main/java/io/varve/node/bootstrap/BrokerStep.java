@@ -146,7 +146,7 @@ final class BrokerStep implements NodeStep {
 
     /** The listener hears on the session's thread whether this node counts as cut off from the controller. */
     void onIsolated(Consumer<Boolean> listener) {
-        onIsolated = listener;
+        onIsolated = onIsolated.andThen(listener);
     }
 
     /** Who hears, once and on an I/O thread, that the data directory went offline. */

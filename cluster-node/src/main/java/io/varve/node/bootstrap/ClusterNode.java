@@ -103,6 +103,7 @@ public final class ClusterNode implements AutoCloseable {
                         threads,
                         data,
                         peers,
+                        new StatusStep(base, push, health),
                         quorum,
                         metadata,
                         controller,

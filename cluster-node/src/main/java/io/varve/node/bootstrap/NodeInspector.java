@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.admin.StaleMetadata;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.broker.inspection.LeaderDescriptions;
@@ -31,6 +32,7 @@ import io.varve.proto.v1.NodeDiskStatus;
 import io.varve.proto.v1.Outcome;
 import io.varve.replication.Partition;
 import io.varve.replication.Role;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -116,7 +118,9 @@ final class NodeInspector implements LocalNodeState {
     /** Returns empty for a replica that is not the leader. */
     private Optional<String> status(Role state) {
         return switch (state) {
-            case LEADING -> Optional.of(disk.refusal() != null ? "DISK_FULL" : "ok");
+            case LEADING ->
+                Optional.of(
+                        disk.refusal() != null ? "DISK_FULL" : metadataAge().isPresent() ? StaleMetadata.REASON : "ok");
             case STARTING, DEPOSED -> Optional.of("LEADER_NOT_AVAILABLE");
             case RESIGNED, FAILED -> Optional.of("KAFKA_STORAGE_ERROR");
             case IDLE, CLOSED, FOLLOWING, TRUNCATING -> Optional.empty();
@@ -137,9 +141,22 @@ final class NodeInspector implements LocalNodeState {
         return partitions.follower().whenApplied(metadataIndex);
     }
 
+    /** The controller refuses the heartbeats of a node whose directory is offline, although that node still follows the metadata. */
+    @Override
+    public Optional<Duration> metadataAge() {
+        return health.controllerSilence()
+                .filter(silence -> disk.now().state() != DiskWatch.State.OFFLINE)
+                .or(health::leaderSilence);
+    }
+
     @Override
     public InspectDiskResponse report() {
-        var report = InspectDiskResponse.newBuilder().setDisk(disk()).setTraffic(metrics.traffic());
+        var report = InspectDiskResponse.newBuilder()
+                .setDisk(disk())
+                .setTraffic(metrics.traffic())
+                .addAllLinkFailures(health.linkFailures())
+                .setMetadataAgeMs(metadataAge().orElse(Duration.ZERO).toMillis())
+                .setActiveController(base.controller().isActive());
         health.warnings()
                 .forEach(warning -> NodeProblems.ofWarning(nodeId, warning.reason(), warning.message())
                         .ifPresent(report::addProblems));

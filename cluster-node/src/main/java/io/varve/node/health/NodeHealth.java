@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.health;
 
+import io.varve.proto.internal.v1.LinkFailure;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Why the node is not ready, or not healthy, by component. Ready means that nothing is wrong: the public listeners take
@@ -12,11 +17,20 @@ import java.util.function.LongSupplier;
  */
 public final class NodeHealth {
 
+    private static final String NO_QUORUM = "QUORUM_UNAVAILABLE";
+
     private final Map<String, Problem> problems = new ConcurrentSkipListMap<>();
     private final Map<String, Problem> fatal = new ConcurrentSkipListMap<>();
     private final Map<String, Problem> warnings = new ConcurrentSkipListMap<>();
     private volatile LongSupplier replicasBehind = () -> 0; // volatile: set at the start, read by HTTP threads
     private volatile boolean hasCaughtUp; // volatile: shared by HTTP threads
+
+    private volatile OptionalLong controllerLostNanos =
+            OptionalLong.empty(); // volatile: set by the session, read by diagnostics
+    private volatile OptionalLong leaderLostNanos =
+            OptionalLong.empty(); // volatile: set by a timer, read by diagnostics
+    private volatile Supplier<List<LinkFailure>> linkFailures =
+            List::of; // volatile: set at the start, read by diagnostics
 
     /**
      * One thing that is wrong.
@@ -33,6 +47,9 @@ public final class NodeHealth {
 
     /** Something is wrong that does not keep the node from its work. Replaces what was known about the component. */
     public void warn(String component, String reason, String message) {
+        if (reason.equals(NO_QUORUM) && !hasWarning(NO_QUORUM)) {
+            leaderLostNanos = OptionalLong.of(System.nanoTime());
+        }
         warnings.put(component, new Problem(component, reason, message));
     }
 
@@ -45,6 +62,44 @@ public final class NodeHealth {
     /** What is wrong and does not keep the node from its work. */
     public List<Problem> warnings() {
         return List.copyOf(warnings.values());
+    }
+
+    private boolean hasWarning(String reason) {
+        return warnings.values().stream().anyMatch(warning -> warning.reason().equals(reason));
+    }
+
+    /** @param silence how long the controller had not answered when the node noticed it */
+    public void controllerLost(Duration silence) {
+        controllerLostNanos = OptionalLong.of(System.nanoTime() - silence.toNanos());
+    }
+
+    public void controllerFound() {
+        controllerLostNanos = OptionalLong.empty();
+    }
+
+    /** How long no controller has accepted a heartbeat; empty while the node has its lease. */
+    public Optional<Duration> controllerSilence() {
+        return since(controllerLostNanos);
+    }
+
+    /** How long this node's voter has been warning that it knows no leader; empty if it does not. */
+    public Optional<Duration> leaderSilence() {
+        return hasWarning(NO_QUORUM) ? since(leaderLostNanos) : Optional.empty();
+    }
+
+    private static Optional<Duration> since(OptionalLong nanos) {
+        return nanos.isEmpty()
+                ? Optional.empty()
+                : Optional.of(Duration.ofNanos(System.nanoTime() - nanos.getAsLong()));
+    }
+
+    public void watchLinks(Supplier<List<LinkFailure>> failures) {
+        linkFailures = failures;
+    }
+
+    /** The replication links that are down. */
+    public List<LinkFailure> linkFailures() {
+        return linkFailures.get();
     }
 
     /** Only a restart can help. Never cleared. */

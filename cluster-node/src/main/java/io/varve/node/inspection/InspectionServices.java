@@ -4,6 +4,8 @@ package io.varve.node.inspection;
 import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
+import io.grpc.stub.StreamObserver;
+import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.broker.group.LocalGroups;
 import io.varve.broker.inspection.LocalNodeState;
 import io.varve.broker.security.Authentication;
@@ -11,11 +13,14 @@ import io.varve.broker.security.Caller;
 import io.varve.broker.security.DenialLog;
 import io.varve.broker.security.Origin;
 import io.varve.grpc.call.ServiceBinder;
+import io.varve.node.health.NodeHealth;
 import io.varve.node.peer.PeerListener;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.CertificateServiceGrpc;
 import io.varve.proto.internal.v1.ForwardGroupCallRequest;
 import io.varve.proto.internal.v1.GroupForwardServiceGrpc;
+import io.varve.proto.internal.v1.InspectDiskRequest;
+import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.internal.v1.InspectQuorumResponse;
 import io.varve.proto.internal.v1.InspectionServiceGrpc;
 import io.varve.proto.internal.v1.ReadCertificateResponse;
@@ -30,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** The peer services through which other nodes read this node's state, and forward their clients' group requests. */
 public final class InspectionServices {
@@ -81,6 +87,32 @@ public final class InspectionServices {
                         () -> ReadCertificateResponse.newBuilder()
                                 .setCertificate(local.certificate())
                                 .build()));
+    }
+
+    /**
+     * Answers probes until {@link #of} replaces it. A node that waits for a quorum never gets that far, and the reason why it waits is
+     * what an operator needs most.
+     */
+    public static BindableService whileStarting(int nodeId, NodeHealth health) {
+        return new InspectionServiceGrpc.InspectionServiceImplBase() {
+            @Override
+            public void inspectDisk(InspectDiskRequest request, StreamObserver<InspectDiskResponse> observer) {
+                if (!request.getAcceptsStarting()) {
+                    super.inspectDisk(request, observer);
+                    return;
+                }
+                String waits = health.problems().stream()
+                        .map(NodeHealth.Problem::message)
+                        .collect(Collectors.joining("; "));
+                var report =
+                        InspectDiskResponse.newBuilder().setStarting(waits.isEmpty() ? "the node is starting" : waits);
+                health.warnings()
+                        .forEach(warning -> NodeProblems.ofWarning(nodeId, warning.reason(), warning.message())
+                                .ifPresent(report::addProblems));
+                observer.onNext(report.build());
+                observer.onCompleted();
+            }
+        };
     }
 
     /** Binds a service whose only method has an empty request. */

@@ -11,6 +11,7 @@ import io.varve.proto.internal.v1.ExchangeResponse;
 import io.varve.replication.link.PeerFrame;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.transport.BulkMethods;
+import io.varve.transport.CallFailure;
 import io.varve.transport.ExchangeFrame;
 import org.jspecify.annotations.Nullable;
 
@@ -23,16 +24,24 @@ final class DialledStream extends ClientCall.Listener<ExchangeResponse> implemen
     private final PeerStream kind;
     private final long id;
     private final @Nullable ManagedChannel channel;
+    private final String address;
     private final Loop loop;
     private final PeerTransport.Events events;
     private @Nullable ClientCall<ExchangeFrame, ExchangeResponse> call;
     private boolean over;
 
     /** @param channel null if the address is not known */
-    DialledStream(PeerStream kind, long id, @Nullable ManagedChannel channel, Loop loop, PeerTransport.Events events) {
+    DialledStream(
+            PeerStream kind,
+            long id,
+            @Nullable ManagedChannel channel,
+            String address,
+            Loop loop,
+            PeerTransport.Events events) {
         this.kind = kind;
         this.id = id;
         this.channel = channel;
+        this.address = address;
         this.loop = loop;
         this.events = events;
     }
@@ -119,7 +128,9 @@ final class DialledStream extends ClientCall.Listener<ExchangeResponse> implemen
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-        String why = status.getCode() + (status.getDescription() == null ? "" : ": " + status.getDescription());
+        String why = status.getCause() == null
+                ? status.getCode() + (status.getDescription() == null ? "" : ": " + status.getDescription())
+                : CallFailure.text(status.asRuntimeException()) + " (" + address + ")";
         loop.post(() -> ended(why));
     }
 

@@ -63,7 +63,8 @@ public final class GrpcPeers implements PeerTransport {
         ManagedChannel channel = address.isEmpty()
                 ? null
                 : channels.create(address.get().host(), address.get().port(), ((NetworkLoop) loop).eventLoop());
-        DialledStream stream = new DialledStream(kind, streamId, channel, loop, events);
+        DialledStream stream = new DialledStream(
+                kind, streamId, channel, address.map(HostPort::toString).orElse(""), loop, events);
         stream.open(method, settings.framesAhead());
         return stream;
     }

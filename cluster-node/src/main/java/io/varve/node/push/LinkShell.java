@@ -2,6 +2,7 @@
 package io.varve.node.push;
 
 import io.varve.loop.Loop;
+import io.varve.proto.internal.v1.LinkFailure;
 import io.varve.replication.Partition;
 import io.varve.replication.PeerDeliveries;
 import io.varve.replication.PeerPort.Outgoing;
@@ -16,10 +17,12 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,6 +51,9 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     private String lastFailure = "";
     private long toldNanos; // that the other node was heard
     private boolean stopped;
+    private volatile @Nullable Outage outage; // volatile: written by the loop, read by diagnostics
+
+    private record Outage(String error, long sinceNanos) {}
 
     LinkShell(
             int peer,
@@ -122,6 +128,16 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
         return view;
     }
 
+    /** Empty unless the link is down after a failure. */
+    Optional<LinkFailure> failure() {
+        return Optional.ofNullable(outage)
+                .map(down -> LinkFailure.newBuilder()
+                        .setNodeId(peer)
+                        .setError(down.error())
+                        .setDownMs(TimeUnit.NANOSECONDS.toMillis(loop.nowNanos() - down.sinceNanos()))
+                        .build());
+    }
+
     // ---- turns
 
     /** Whatever broke, it belongs to this attempt: the link and all its sessions begin anew. */
@@ -142,6 +158,11 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
             link.endOfTurn(now);
         }
         deliveries.flush();
+        Outage known = outage;
+        String error = link.lastFailure();
+        if (!error.equals(known == null ? "" : known.error())) {
+            outage = error.isEmpty() ? null : new Outage(error, known == null ? now : known.sinceNanos());
+        }
     }
 
     /** Whether a stream that was written to takes more; one that does not will say so by itself. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.push;
 
+import io.varve.proto.internal.v1.LinkFailure;
 import io.varve.replication.PeerPort;
 import io.varve.replication.link.LinkSettings;
 import io.varve.replication.link.NodeIdentity;
@@ -113,6 +114,11 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
                 links.values().stream().map(LinkShell::view).toList();
         return CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
                 .thenApply(none -> views.stream().map(CompletableFuture::join).toList());
+    }
+
+    /** The links that are down after a failure. Never blocks. */
+    public List<LinkFailure> failures() {
+        return links.values().stream().flatMap(link -> link.failure().stream()).toList();
     }
 
     /** Streams that others have open to this node, greeted or not. */

@@ -117,6 +117,7 @@ function draw() {
         h("h1", { tabindex: -1 }, title),
         h("div", { role: "alert" }, error && failure(error)),
         content && (error || isPaused) && h("p", { class: "warn" }, `This is how it was at ${time(at)}.`),
+        !isLogin && nodes?.staleMetadata && h("p", { class: "warn" }, `Stale: ${nodes.staleMetadata.message}.`),
         isLogin && loginForm(),
         !isLogin && h("div", null, content ?? (!error && quiet("Loading…"))),
       ),

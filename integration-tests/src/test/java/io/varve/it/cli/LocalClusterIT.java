@@ -96,7 +96,7 @@ class LocalClusterIT {
             Varve.Ended health = varve.run("cluster", "health", "-o", "json");
             if (health.exitCode() == UNHEALTHY) {
                 JsonNode told = JSON.readTree(health.out());
-                if (told.findValuesAsText("subject").contains("broker=1")) {
+                if (!told.has("staleMetadata") && !told.get("fencedNodes").isEmpty()) {
                     return told;
                 }
             }

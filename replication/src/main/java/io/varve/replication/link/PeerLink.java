@@ -36,6 +36,7 @@ public final class PeerLink {
     private long nextAttemptNanos;
     private long attemptNanos;
     private int failures;
+    private String lastFailure = "";
     private boolean up;
     private boolean pressed;
     private boolean stopped;
@@ -77,6 +78,7 @@ public final class PeerLink {
 
     private void startOver(String why, long nowNanos) {
         end(why, nowNanos);
+        lastFailure = ""; // It was about an earlier registration.
         failures = 0;
         nextAttemptNanos = nowNanos;
         connect(nowNanos);
@@ -119,6 +121,7 @@ public final class PeerLink {
     public void streamDown(PeerStream kind, long streamId, String why, long nowNanos) {
         if (streams[kind.ordinal()].isCurrent(streamId)) {
             end("the stream " + kind + " to node " + peerNodeId + " ended: " + why, nowNanos);
+            lastFailure = why;
         }
     }
 
@@ -231,6 +234,7 @@ public final class PeerLink {
                 up &= each.state == StreamState.UP;
             }
             if (up) {
+                lastFailure = "";
                 pulses.start(nowNanos);
                 for (OutboundStream each : streams) {
                     each.probeNanos = nowNanos - settings.times().pulseNanos();
@@ -255,17 +259,17 @@ public final class PeerLink {
         boolean greeting = !up && streams[0].state != StreamState.DOWN;
         if (greeting && nowNanos - attemptNanos >= times.greetingTimeoutNanos()) {
             end(
-                    "node " + peerNodeId + " did not connect and greet in " + times.greetingTimeoutNanos() + " ns",
+                    "node " + peerNodeId + " did not connect and greet in " + millis(times.greetingTimeoutNanos()),
                     nowNanos);
         } else if (up && pulses.isOverdue(nowNanos)) {
-            end("node " + peerNodeId + " answered no pulse for " + times.pulseTimeoutNanos() + " ns", nowNanos);
+            end("node " + peerNodeId + " answered no pulse for " + millis(times.pulseTimeoutNanos()), nowNanos);
         }
         for (PeerStream kind : BULK) {
             OutboundStream stream = streams[kind.ordinal()];
             if (up && stream.isProbed && nowNanos - stream.probeNanos >= times.bulkTimeoutNanos()) {
                 end(
-                        "node " + peerNodeId + " answered no pulse on " + kind + " for " + times.bulkTimeoutNanos()
-                                + " ns",
+                        "node " + peerNodeId + " answered no pulse on " + kind + " for "
+                                + millis(times.bulkTimeoutNanos()),
                         nowNanos);
             }
         }
@@ -321,6 +325,7 @@ public final class PeerLink {
     }
 
     private void end(String why, long nowNanos) {
+        lastFailure = why;
         boolean dialled = false;
         for (OutboundStream stream : streams) {
             if (stream.state != StreamState.DOWN) {
@@ -345,6 +350,10 @@ public final class PeerLink {
         }
     }
 
+    private static String millis(long nanos) {
+        return nanos / 1_000_000 + " ms";
+    }
+
     private long backoffNanos() {
         LinkSettings.Times times = settings.times();
         long backoff = times.backoffMinNanos();
@@ -362,6 +371,11 @@ public final class PeerLink {
 
     public boolean isUp() {
         return up;
+    }
+
+    /** Why the link went down, or why the last attempt failed; empty while it is up, and before the first attempt has ended. */
+    public String lastFailure() {
+        return lastFailure;
     }
 
     /** Of one stream. */

@@ -63,6 +63,21 @@ class PeerLinkTest {
     }
 
     @Test
+    void shouldKeepTheErrorOfTheLastAttemptUntilItIsUp() {
+        dial();
+        assertThat(link.lastFailure()).isEmpty();
+        link.streamDown(PeerStream.DATA, port.id(PeerStream.DATA), "unknown host", now);
+        now += 5_000 * MILLI;
+        link.tick(now);
+        assertThat(link.lastFailure()).isEqualTo("unknown host");
+
+        for (PeerStream kind : PeerStream.values()) {
+            greet(kind, TWO_EPOCH);
+        }
+        assertThat(link.lastFailure()).isEmpty();
+    }
+
+    @Test
     void shouldNotComeUpWithAnotherIncarnationThanTheMetadataKnows() {
         dial();
         greet(PeerStream.DATA, TWO_EPOCH + 5);

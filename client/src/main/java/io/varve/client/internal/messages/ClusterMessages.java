@@ -73,6 +73,9 @@ public final class ClusterMessages {
                         all.addAllErrors(page.getErrorsList()); // every page has the same
                     }
                     all.addAllPartitions(page.getPartitionsList());
+                    if (page.hasStaleMetadata()) {
+                        all.setStaleMetadata(page.getStaleMetadata());
+                    }
                     if (page.getNextPageToken().isEmpty()) {
                         return CompletableFuture.completedFuture(all.build());
                     }

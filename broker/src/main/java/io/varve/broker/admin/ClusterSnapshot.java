@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.admin;
+
+import io.varve.broker.inspection.NodeQueries;
+import io.varve.broker.inspection.NodeSurvey;
+import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.proto.v1.ClusterProblem;
+import io.varve.proto.v1.DescribeQuorumResponse;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Everything that one diagnosis is based on: this node's metadata, the quorum's state and a probe of each node. <i>Immutable.</i>
+ *
+ * @param voters the ids of the quorum's voters, as far as this node knows them
+ */
+public record ClusterSnapshot(
+        MetadataImage image, Set<Integer> voters, DescribeQuorumResponse quorum, NodeSurvey survey) {
+
+    private static final long ELECTION_MILLIS = 10_000;
+
+    public static CompletableFuture<ClusterSnapshot> take(AdminContext context) {
+        NodeQueries nodes = context.nodes();
+        return nodes.quorum()
+                .thenCombine(
+                        nodes.survey(context.image().get()),
+                        (quorum, survey) -> new ClusterSnapshot(
+                                context.image().get(), context.local().voters(), quorum, survey));
+    }
+
+    /** Returns a snapshot only if the metadata is stale. It calls no other node while this one has contact with the quorum. */
+    public static CompletableFuture<Optional<ClusterSnapshot>> takeIfStale(AdminContext context) {
+        return context.local().metadataAge().isEmpty()
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : take(context).thenApply(snapshot -> Optional.of(snapshot).filter(ClusterSnapshot::isStale));
+    }
+
+    /** Without a quorum leader that answers, no node is fenced and no leader is elected, so the image may be arbitrarily wrong. */
+    public boolean isStale() {
+        return quorum.getLeader() == 0 || quorum.hasError();
+    }
+
+    /** Says how old the metadata is, and how to restore the quorum. Call it only if the metadata is stale. */
+    public ClusterProblem staleMetadata() {
+        return StaleMetadata.of(this);
+    }
+
+    /**
+     * Whether the metadata calls the node alive although it does not serve. A probe overrules only stale metadata, because a busy node
+     * can miss one, and a working controller fences a dead node within seconds.
+     */
+    public boolean isMissing(int node) {
+        return !survey.isServing(node)
+                && isStale()
+                && !isElecting()
+                && image.broker(node).filter(BrokerImage::fenced).isEmpty();
+    }
+
+    /** Whether enough voters run that a new controller will soon correct the metadata. */
+    private boolean isElecting() {
+        long able = voters.stream()
+                .filter(voter -> survey.isServing(voter) && !survey.hasLostDisk(voter))
+                .count();
+        return able > voters.size() / 2 && survey.report(survey.self()).getMetadataAgeMs() < ELECTION_MILLIS;
+    }
+
+    public boolean isDown(int node) {
+        return !image.isEligible(node) || isMissing(node);
+    }
+
+    public boolean hasLeader(PartitionImage partition) {
+        return partition.hasLeader() && !isMissing(partition.leader());
+    }
+
+    /** The members of the ISR, without the nodes that are missing. */
+    public List<Integer> inSync(PartitionImage partition) {
+        return isStale()
+                ? partition.isr().stream().filter(node -> !isMissing(node)).toList()
+                : partition.isr();
+    }
+
+    public List<Integer> outOfSync(PartitionImage partition) {
+        return isStale()
+                ? Stream.concat(
+                                partition.outOfSync().stream(),
+                                partition.isr().stream().filter(this::isMissing))
+                        .toList()
+                : partition.outOfSync();
+    }
+}

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.admin;
+
+import io.varve.broker.inspection.NodeSurvey;
+import io.varve.proto.v1.ClusterProblem;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Reports that a node has no contact with a metadata quorum, and finds the step that restores it. */
+public final class StaleMetadata {
+
+    /** The reason of a node that may be alone with this problem. */
+    public static final String REASON = "METADATA_STALE";
+
+    private static final String NO_QUORUM = "QUORUM_UNAVAILABLE";
+    private static final String RECOVERY =
+            "stop all nodes, and run `varve node recover-quorum` on %s (docs/recovery.md)";
+    private static final long UNKNOWN = -1;
+
+    private StaleMetadata() {}
+
+    /** For a response that cannot wait for probes. */
+    static ClusterProblem unprobed(int nodeId, Duration age) {
+        return problem(
+                REASON,
+                "broker=" + nodeId,
+                "node " + nodeId + " has no contact with the metadata quorum, so its metadata " + age(age.toMillis()),
+                age.toMillis(),
+                0,
+                "`varve cluster health` probes the nodes and names the voters to start");
+    }
+
+    static ClusterProblem of(ClusterSnapshot cluster) {
+        NodeSurvey survey = cluster.survey();
+        int self = survey.self();
+        long reportedMs = survey.report(self).getMetadataAgeMs();
+        long ageMs = reportedMs > 0 ? reportedMs : UNKNOWN;
+        Optional<Integer> controller = survey.reports().keySet().stream()
+                .filter(node -> node != self && survey.report(node).getActiveController())
+                .findFirst();
+        if (controller.isPresent()) {
+            return problem(
+                    REASON,
+                    "broker=" + self,
+                    "node %d is the active controller, but node %d does not follow it, so the metadata of node %2$d %s"
+                            .formatted(controller.get(), self, age(ageMs)),
+                    ageMs,
+                    0,
+                    "ask another node (--bootstrap); check that node %d can resolve and reach the Raft port of node %d"
+                            .formatted(controller.get(), self));
+        }
+        String voters = cluster.voters().stream()
+                .sorted()
+                .filter(voter -> !survey.isServing(voter) || survey.hasLostDisk(voter))
+                .map(voter -> "; voter " + voter + " " + state(survey, voter))
+                .collect(Collectors.joining());
+        return problem(
+                NO_QUORUM,
+                "",
+                "node %d finds no leader of the metadata quorum, so its metadata %s, and no leader can be elected%s"
+                        .formatted(self, age(ageMs), voters),
+                ageMs,
+                NodeListings.count(cluster.image(), partition -> true),
+                nextStep(cluster));
+    }
+
+    private static String age(long millis) {
+        return millis < 0 ? "may be out of date" : "is " + Math.max(1, millis / 1000) + " s old";
+    }
+
+    private static String state(NodeSurvey survey, int voter) {
+        if (survey.hasLostDisk(voter)) {
+            return "has lost its disk";
+        }
+        return survey.reports().containsKey(voter)
+                ? "is starting"
+                : "does not answer (" + survey.error(voter).orElse(NodeSurvey.NO_RESPONSE) + ")";
+    }
+
+    public static String nextStep(ClusterSnapshot cluster) {
+        NodeSurvey survey = cluster.survey();
+        List<Integer> intact = intactVoters(cluster);
+        List<Integer> serving = intact.stream().filter(survey::isServing).toList();
+        List<Integer> silent = intact.stream()
+                .filter(voter -> !survey.reports().containsKey(voter))
+                .toList();
+        String recovery = RECOVERY.formatted(survivor(serving.isEmpty() ? intact : serving));
+        if (needsRecovery(cluster)) {
+            return "unless the lost disks can be brought back: " + recovery;
+        }
+        int majority = majority(cluster);
+        if (intact.size() - silent.size() < majority) {
+            boolean refused =
+                    silent.stream().allMatch(voter -> survey.error(voter).equals(Optional.of(NodeSurvey.REFUSED)));
+            return "start %s%s: %d of the %d voters must run; if the disks of too many are gone for good, %s"
+                    .formatted(
+                            WaitReasons.named(silent),
+                            refused ? "" : ", or restore the network to node " + survey.self(),
+                            majority,
+                            cluster.voters().size(),
+                            recovery);
+        }
+        if (serving.size() < majority) {
+            List<Integer> starting = intact.stream()
+                    .filter(voter -> !serving.contains(voter) && !silent.contains(voter))
+                    .toList();
+            return "see the log of %s for what the start waits for; if their disks were replaced, %s"
+                    .formatted(WaitReasons.named(starting), recovery);
+        }
+        return "enough voters run: if this lasts longer than an election, check that they reach each other's Raft ports";
+    }
+
+    /** Whether so many voters have lost their disks that the others can never form a majority. */
+    public static boolean needsRecovery(ClusterSnapshot cluster) {
+        return cluster.isStale() && intactVoters(cluster).size() < majority(cluster);
+    }
+
+    private static String survivor(List<Integer> candidates) {
+        if (candidates.isEmpty()) {
+            return "a voter whose disk was restored from a backup";
+        }
+        return candidates.size() == 1 ? "node " + candidates.get(0) : "one of " + WaitReasons.named(candidates);
+    }
+
+    private static int majority(ClusterSnapshot cluster) {
+        return cluster.voters().size() / 2 + 1;
+    }
+
+    private static List<Integer> intactVoters(ClusterSnapshot cluster) {
+        return cluster.voters().stream()
+                .filter(voter -> !cluster.survey().hasLostDisk(voter))
+                .sorted()
+                .toList();
+    }
+
+    private static ClusterProblem problem(
+            String reason, String subject, String message, long ageMs, int affected, String next) {
+        return ClusterProblem.newBuilder()
+                .setReason(reason)
+                .setSubject(subject)
+                .setMessage(message)
+                .setSinceMs(ageMs)
+                .setAffectedPartitions(affected)
+                .setNextStep(next)
+                .build();
+    }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.records;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.ExitStatus;
+import io.varve.client.Admin;
+import io.varve.client.PartitionDescription;
+import io.varve.client.Start;
+import io.varve.client.TopicDescription;
+import io.varve.client.TopicPartition;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Finds the offsets up to which partitions can be read. A leader without contact with the controller serves its committed records, but
+ * refuses to name the latest offset, because a newer leader may have more. Its own high watermark is used then, with a notice.
+ */
+final class ReadableEnds {
+
+    /** The status of a partition whose leader has no contact with the controller. */
+    private static final String STALE = "METADATA_STALE";
+
+    /** An election ends within this time, and the certain answer is better. */
+    private static final long WAIT_SECONDS = 3;
+
+    private ReadableEnds() {}
+
+    static Map<TopicPartition, Long> of(Admin admin, List<TopicPartition> partitions, Consumer<String> notices) {
+        Map<TopicPartition, Start> asked = new LinkedHashMap<>();
+        partitions.forEach(partition -> asked.put(partition, Start.LATEST));
+        var latest = admin.listOffsets(asked);
+        Map<TopicPartition, PartitionDescription> readable = Map.of();
+        if (!latest.handle((found, failure) -> true)
+                .completeOnTimeout(false, WAIT_SECONDS, TimeUnit.SECONDS)
+                .join()) {
+            readable = readable(admin, partitions);
+        }
+        boolean stale = readable.values().stream()
+                .anyMatch(partition -> partition.status().equals(STALE));
+        Map<TopicPartition, Long> ends = new LinkedHashMap<>();
+        if (stale && readable.size() == partitions.size() && (!latest.isDone() || latest.isCompletedExceptionally())) {
+            notices.accept(
+                    "a leader has no contact with the controller: this reads the records that it has committed, and a newer leader may have more");
+            readable.forEach(
+                    (partition, seen) -> ends.put(partition, seen.offsets().highWatermark()));
+            return ends;
+        }
+        if (stale && latest.handle((found, failure) -> failure != null).join()) {
+            throw new CommandFailure(
+                    ExitStatus.UNAVAILABLE,
+                    "LEADER_NOT_AVAILABLE",
+                    "only %d of the %d partitions have a leader that answers, and there is no contact with the controller"
+                            .formatted(readable.size(), partitions.size()),
+                    "read those with --partitions: " + readable.keySet()
+                            + "; varve cluster health names the nodes to start");
+        }
+        latest.join().forEach((partition, found) -> ends.put(partition, found.offset()));
+        return ends;
+    }
+
+    /** The partitions whose leaders describe them. */
+    private static Map<TopicPartition, PartitionDescription> readable(Admin admin, List<TopicPartition> partitions) {
+        Set<TopicPartition> wanted = Set.copyOf(partitions);
+        List<String> topics =
+                partitions.stream().map(TopicPartition::topic).distinct().toList();
+        Map<TopicPartition, PartitionDescription> readable = new LinkedHashMap<>();
+        for (TopicDescription topic :
+                admin.describeTopics(topics).exceptionally(failure -> List.of()).join()) {
+            for (PartitionDescription seen : topic.partitions()) {
+                TopicPartition partition = TopicPartition.of(topic.name(), seen.partition());
+                if (wanted.contains(partition)
+                        && Set.of(STALE, "ok", "DISK_FULL").contains(seen.status())) {
+                    readable.put(partition, seen);
+                }
+            }
+        }
+        return readable;
+    }
+}

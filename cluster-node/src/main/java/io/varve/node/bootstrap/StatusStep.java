@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.bootstrap;
+
+import io.varve.node.config.MembershipConfig;
+import io.varve.node.health.NodeHealth;
+import io.varve.node.inspection.InspectionServices;
+import java.time.Duration;
+
+/** Lets other nodes see what this node's start waits for, and feeds the node's contact with the cluster into its health. */
+final class StatusStep implements NodeStep {
+
+    private final Foundation base;
+    private final PushStep push;
+    private final NodeHealth health;
+
+    StatusStep(Foundation base, PushStep push, NodeHealth health) {
+        this.base = base;
+        this.push = push;
+        this.health = health;
+    }
+
+    @Override
+    public String name() {
+        return "status";
+    }
+
+    @Override
+    public void start() {
+        MembershipConfig membership = base.config().cluster().membership();
+        Duration lease = membership.sessionTimeout().multipliedBy(4).dividedBy(5);
+        base.broker().onIsolated(isolated -> {
+            if (isolated) {
+                health.controllerLost(lease);
+            } else {
+                health.controllerFound();
+            }
+        });
+        // Only the complete report asks for the links, and it is served after replication has started.
+        health.watchLinks(() -> push.push().failures());
+        base.peers()
+                .listener()
+                .add(InspectionServices.whileStarting(base.config().identity().id(), health));
+    }
+
+    @Override
+    public void stop() {}
+}
