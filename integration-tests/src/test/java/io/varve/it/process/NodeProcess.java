@@ -88,7 +88,13 @@ public final class NodeProcess implements AutoCloseable {
         return launch(files, MAIN, FULL_SIZE);
     }
 
-    private static NodeProcess launch(NodeFiles files, String mainClass, List<String> options) throws IOException {
+    /** A file named hosts in the node's work directory replaces the system's name service for that node. */
+    private static NodeProcess launch(NodeFiles files, String mainClass, List<String> jvmOptions) throws IOException {
+        List<String> options = new ArrayList<>(jvmOptions);
+        Path hosts = files.workDirectory().resolve("hosts");
+        if (Files.exists(hosts)) {
+            options.add("-Djdk.net.hosts.file=" + hosts);
+        }
         List<String> command = command(mainClass, options);
         command.addAll(List.of("run", "--config", files.writeConfiguration().toString()));
         ProcessBuilder builder = new ProcessBuilder(command)
