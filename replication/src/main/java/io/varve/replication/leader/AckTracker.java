@@ -133,6 +133,11 @@ final class AckTracker {
         return countedEndOffset(member(id));
     }
 
+    /** Whether the high watermark waits for this replica: it is in the ISR, or is proposed for it. */
+    boolean counts(int id) {
+        return member(id).counts;
+    }
+
     private void advance() {
         if (isrSize < minIsr) { // P15: |isr|, not |maximalIsr|
             return;

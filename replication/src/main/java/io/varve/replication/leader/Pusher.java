@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Pusher {
     private static final int CHUNKS_MAX = 256; // of one append
+    private static final int THROTTLED_APPENDS_PER_SECOND = 4;
 
     /** While records come, the next append says it; nobody waits for a follower to know. */
     private static final long COMMIT_PATIENCE_NANOS = 50_000_000;
@@ -35,6 +36,7 @@ final class Pusher {
     private boolean hasPlace; // or had one: among those that are read for
     private List<Chunk> fromDisk = List.of();
     private @Nullable CatchUpRead reading;
+    private int reservedBytes; // charged to the throttle for the latest read
     private boolean pressed;
     private long nextOffset;
     private int prevEpoch; // of the record before nextOffset
@@ -60,6 +62,9 @@ final class Pusher {
     void pace(CatchUpPace now) {
         if (now.kind() != catchUpPace.kind()) {
             leavePlace(); // it is one of the others now
+            if (follower.stream() == PeerStream.DATA) {
+                speed.clear();
+            }
         }
         catchUpPace = now;
     }
@@ -97,7 +102,7 @@ final class Pusher {
     void acknowledged(long writtenEndOffset, long nowNanos) {
         long before = inFlight.bytes();
         inFlight.acknowledged(writtenEndOffset);
-        if (follower.stream() == PeerStream.CATCH_UP && inFlight.bytes() < before) {
+        if ((follower.stream() == PeerStream.CATCH_UP || isThrottled()) && inFlight.bytes() < before) {
             speed.got(before - inFlight.bytes(), epoch.log.stagedEndOffset() - writtenEndOffset, nowNanos);
         }
     }
@@ -126,9 +131,13 @@ final class Pusher {
     private boolean pushFromTail(long nowNanos) {
         Chunk first = epoch.log.tail(nextOffset);
         if (first == null) {
+            leavePlace();
             if (nextOffset < epoch.log.writtenEndOffset() && inFlight.isEmpty()) {
                 follower.move(PeerStream.CATCH_UP, nowNanos);
             }
+            return false;
+        }
+        if (isThrottled() && !mayRead(nowNanos)) { // P43: the limit also holds for records that are still in memory
             return false;
         }
         List<Chunk> chunks = new ArrayList<>();
@@ -141,6 +150,7 @@ final class Pusher {
             bytes += chunk.sizeBytes();
         }
         send(chunks, (int) bytes, nowNanos);
+        charge((int) bytes, nowNanos);
         return true;
     }
 
@@ -157,7 +167,7 @@ final class Pusher {
                 bytes += chunk.sizeBytes();
             }
             send(chunks, bytes, nowNanos);
-            epoch.port.catchUps().sent(bytes, catchUpPace, nowNanos);
+            charge(bytes - reservedBytes, nowNanos);
             return true;
         }
         boolean reachedTail = nextOffset >= epoch.log.stagedEndOffset() || epoch.log.tail(nextOffset) != null;
@@ -169,6 +179,9 @@ final class Pusher {
             }
         } else if (reading == null && nextOffset < epoch.log.writtenEndOffset() && mayRead(nowNanos)) {
             reading = new CatchUpRead(nowNanos);
+            // Charged before the read, or every partition would start one within the same allowance.
+            reservedBytes = isThrottled() ? (int) roomBytes() : 0;
+            charge(reservedBytes, nowNanos);
             // the log's start may lie inside of the batch that the follower needs next
             epoch.read(Math.max(nextOffset, epoch.log.logStartOffset()), (int) roomBytes(), reading);
         }
@@ -177,11 +190,25 @@ final class Pusher {
 
     private boolean mayRead(long nowNanos) {
         hasPlace = true;
-        return epoch.port.catchUps().mayRead(this, catchUpPace, nowNanos);
+        boolean isJoining = catchUpPace.bytesPerSecond() > 0 && !isThrottled();
+        return epoch.port.catchUps().mayRead(this, isJoining ? CatchUpPace.IN_SYNC : catchUpPace, nowNanos);
+    }
+
+    /** The limit ends when the leader proposes the follower for the ISR, because commits wait for it from then on (P22). */
+    private boolean isThrottled() {
+        return catchUpPace.bytesPerSecond() > 0 && !epoch.acks.counts(follower.node);
+    }
+
+    private void charge(int bytes, long nowNanos) {
+        if (isThrottled()) {
+            epoch.port.catchUps().sent(bytes, catchUpPace, nowNanos);
+        }
     }
 
     private long roomBytes() {
-        return Math.max(1, Math.min(epoch.bounds.appendBytesMax(), epoch.bounds.windowBytes() - inFlight.bytes()));
+        long room = Math.min(epoch.bounds.appendBytesMax(), epoch.bounds.windowBytes() - inFlight.bytes());
+        return Math.max(
+                1, isThrottled() ? Math.min(room, catchUpPace.bytesPerSecond() / THROTTLED_APPENDS_PER_SECOND) : room);
     }
 
     private void send(List<Chunk> chunks, int bytes, long nowNanos) {

@@ -85,10 +85,10 @@ public final class CatchUps {
         return free;
     }
 
-    /** What was read is sent. */
+    /** Charges bytes to the limit. A negative count returns what was charged in advance and not sent. */
     public synchronized void sent(int bytes, CatchUpPace pace, long nowNanos) {
         if (pace.bytesPerSecond() > 0) {
-            owedBytes = (long) owed(pace.bytesPerSecond(), nowNanos) + bytes;
+            owedBytes = Math.max(0, (long) owed(pace.bytesPerSecond(), nowNanos) + bytes);
             owedNanos = nowNanos;
         }
     }
