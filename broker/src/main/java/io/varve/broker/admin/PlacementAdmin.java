@@ -122,7 +122,7 @@ public final class PlacementAdmin {
                 throw new BrokerException(ErrorReasons.error(
                         ErrorReason.ERROR_REASON_INVALID_REQUEST,
                         "node " + id + " has a vote in the metadata quorum",
-                        "take it away first: varve quorum remove " + id,
+                        "give its vote to another node first: varve quorum replace " + id + " OTHER_ID",
                         Outcome.OUTCOME_NOT_APPLIED,
                         Map.of("broker", Integer.toString(id))));
             }
