@@ -4,8 +4,12 @@ package io.varve.transport;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.channel.WriteBufferWaterMark;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -59,7 +63,7 @@ public final class ChannelFactory {
                 NettyChannelBuilder.forTarget(HostNames.TARGET).nameResolverFactory(new HostNames(host, port, names));
         return (trust == null ? builder.usePlaintext() : builder.sslContext(trust.context()))
                 .eventLoopGroup(loop)
-                .channelType(loops.socketType(), InetSocketAddress.class)
+                .channelFactory(this::newSocket, InetSocketAddress.class)
                 .directExecutor()
                 .disableRetry()
                 // Nodes are reached directly: a proxy that the environment has for the web does not speak for them.
@@ -75,6 +79,23 @@ public final class ChannelFactory {
                 .withOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
                 .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
                 .build();
+    }
+
+    private Channel newSocket() {
+        Channel socket = new ReflectiveChannelFactory<>(loops.socketType()).newChannel();
+        Revocations revocations = trust == null ? null : trust.revocations();
+        if (revocations != null) {
+            // gRPC adds its TLS handler later. It is there when the first bytes arrive.
+            socket.pipeline().addFirst(new ChannelInboundHandlerAdapter() {
+                @Override
+                public void channelRead(ChannelHandlerContext ctx, Object bytes) {
+                    revocations.watch(socket);
+                    ctx.pipeline().remove(this);
+                    ctx.fireChannelRead(bytes);
+                }
+            });
+        }
+        return socket;
     }
 
     /**

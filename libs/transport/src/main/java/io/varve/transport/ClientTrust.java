@@ -22,7 +22,14 @@ public final class ClientTrust {
 
     private final List<PemFile> files; // the authorities, then perhaps a certificate and its key
 
+    private final @Nullable Revocations revocations; // only between nodes
+
     private ClientTrust(SslContextBuilder builder, List<PemFile> files) {
+        this(builder, files, null);
+    }
+
+    private ClientTrust(SslContextBuilder builder, List<PemFile> files, @Nullable Revocations revocations) {
+        this.revocations = revocations;
         this.context = TlsEngine.forGrpc(builder);
         this.files = List.copyOf(files);
     }
@@ -46,9 +53,9 @@ public final class ClientTrust {
         return new ClientTrust(builder, files);
     }
 
-    static ClientTrust of(X509ExtendedTrustManager trusting, X509ExtendedKeyManager keys) {
+    static ClientTrust of(X509ExtendedTrustManager trusting, X509ExtendedKeyManager keys, Revocations revocations) {
         return new ClientTrust(
-                SslContextBuilder.forClient().trustManager(trusting).keyManager(keys), List.of());
+                SslContextBuilder.forClient().trustManager(trusting).keyManager(keys), List.of(), revocations);
     }
 
     /** Those that this Java trusts, as a browser would. */
@@ -107,6 +114,11 @@ public final class ClientTrust {
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("this Java cannot do TLS", e);
         }
+    }
+
+    @Nullable
+    Revocations revocations() {
+        return revocations;
     }
 
     SslContext context() {

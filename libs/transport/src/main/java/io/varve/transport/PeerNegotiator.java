@@ -6,10 +6,8 @@ import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.ProtocolNegotiationEvent;
 import io.netty.buffer.ByteBuf;
-import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -54,16 +52,6 @@ final class PeerNegotiator implements ProtocolNegotiator {
         }
     }
 
-    private void admitAfterHandshake(Channel channel) {
-        SslHandler ssl = channel.pipeline().get(SslHandler.class);
-        var unused = ssl.handshakeFuture().addListener(handshake -> {
-            if (handshake.isSuccess()) {
-                Runnable gone = tls.revocations().admit(ssl.engine().getSession(), channel::close);
-                var unusedToo = channel.closeFuture().addListener(closed -> gone.run());
-            }
-        });
-    }
-
     /** *Confined to the connection's event loop.* */
     private final class Opening extends OpeningGuard {
         private final GrpcHttp2ConnectionHandler http2;
@@ -103,7 +91,7 @@ final class PeerNegotiator implements ProtocolNegotiator {
             }
             ctx.fireUserEventTriggered(Objects.requireNonNull(begin));
             if (withTls) {
-                admitAfterHandshake(ctx.channel());
+                tls.revocations().watch(ctx.channel());
             }
             ctx.fireChannelRead(bytes);
             ctx.pipeline().remove(this);

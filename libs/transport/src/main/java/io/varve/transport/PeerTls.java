@@ -163,7 +163,7 @@ public final class PeerTls {
 
     /** For channels to other nodes. */
     public Optional<ClientTrust> forChannels() {
-        return dials() ? Optional.of(ClientTrust.of(trust, keys)) : Optional.empty();
+        return dials() ? Optional.of(ClientTrust.of(trust, keys, revocations)) : Optional.empty();
     }
 
     public Revocations revocations() {

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.ssl.SslHandler;
 import java.security.cert.X509Certificate;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import javax.net.ssl.SSLSession;
 
 /** Certificates that open nothing any more, and the connections of other nodes that end when theirs becomes one. *Thread-safe.* */
 public final class Revocations {
@@ -28,9 +30,27 @@ public final class Revocations {
         return revoked.contains(serial(certificate));
     }
 
-    /** Returns what is to be run when the connection is gone. */
-    public Runnable admit(SSLSession session, Runnable close) {
-        String serial = serial(ClientCertificates.shown(session).get(0));
+    /** Closes a connection, inbound or outbound, when the certificate of its other side is revoked. Its pipeline must have TLS. */
+    void watch(Channel channel) {
+        SslHandler ssl = channel.pipeline().get(SslHandler.class);
+        var unused = ssl.handshakeFuture().addListener(handshake -> {
+            if (handshake.isSuccess()) {
+                Runnable gone = admit(
+                        ClientCertificates.shown(ssl.engine().getSession()).get(0), () -> closeAtOnce(channel));
+                var unusedToo = channel.closeFuture().addListener(closed -> gone.run());
+            }
+        });
+    }
+
+    /** Bypasses HTTP/2, whose graceful shutdown waits for open streams, and those between nodes never end. */
+    private static void closeAtOnce(Channel channel) {
+        ChannelHandlerContext tls = channel.pipeline().context(SslHandler.class);
+        var unused = tls == null ? channel.close() : tls.close();
+    }
+
+    /** Runs {@code close} when the certificate is revoked, or now if it is. Returns the action that stops watching. */
+    public Runnable admit(X509Certificate certificate, Runnable close) {
+        String serial = serial(certificate);
         standing.put(close, serial);
         closeIfRevoked(close, serial);
         return () -> standing.remove(close);

@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -60,14 +61,17 @@ class PeerTlsTest {
     }
 
     private void listen(PeerTls tls) throws Exception {
+        listen(tls, (request, answer) -> {
+            CertifiedNode.require(2);
+            answer.onNext(ListTopicsResponse.getDefaultInstance());
+            answer.onCompleted();
+        });
+    }
+
+    private void listen(PeerTls tls, ServerCalls.UnaryMethod<ListTopicsRequest, ListTopicsResponse> handler)
+            throws Exception {
         ServiceRegistry services = new ServiceRegistry();
-        services.add(Loopback.service(
-                TopicServiceGrpc.getListTopicsMethod(),
-                ServerCalls.<ListTopicsRequest, ListTopicsResponse>asyncUnaryCall((request, answer) -> {
-                    CertifiedNode.require(2);
-                    answer.onNext(ListTopicsResponse.getDefaultInstance());
-                    answer.onCompleted();
-                })));
+        services.add(Loopback.service(TopicServiceGrpc.getListTopicsMethod(), ServerCalls.asyncUnaryCall(handler)));
         server = new ServerFactory(loops, ServerSettings.forBatchesUpTo(Loopback.LIMIT), Runnable::run)
                 .create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), services, tls)
                 .start();
@@ -147,6 +151,34 @@ class PeerTlsTest {
                 .isNotEqualTo("OK");
         assertThat(call(dialling(Mode.STRICT, node(2, STRANGER)))).contains("Varve CA 1");
         assertThat(call(dialling(Mode.STRICT, node(2, AUTHORITY)))).isEqualTo("OK");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void shouldEndACallInFlightWhenEitherSideLearnsOfARevocation(boolean atListener) throws Exception {
+        PeerTls listener = PeerTls.open(Mode.STRICT, node(1, AUTHORITY), 1, HOSTS);
+        PeerTls dialer = PeerTls.open(Mode.STRICT, node(2, AUTHORITY), 2, HOSTS);
+        CompletableFuture<Boolean> arrived = new CompletableFuture<>();
+        listen(listener, (request, neverAnswered) -> arrived.complete(true));
+        ManagedChannel channel = new ChannelFactory(
+                        loops,
+                        ChannelSettings.forMessagesUpTo(Loopback.LIMIT, "test"),
+                        dialer.forChannels().orElseThrow())
+                .create("127.0.0.1", Objects.requireNonNull(server).getPort());
+        try {
+            var call = TopicServiceGrpc.newFutureStub(channel)
+                    .withWaitForReady()
+                    .listTopics(ListTopicsRequest.getDefaultInstance());
+            arrived.get(2, TimeUnit.MINUTES);
+
+            String serial =
+                    Revocations.serial((atListener ? dialer : listener).chain().get(0));
+            (atListener ? listener : dialer).revocations().update(Set.of(serial));
+
+            assertThatThrownBy(() -> call.get(2, TimeUnit.MINUTES)).hasCauseInstanceOf(StatusRuntimeException.class);
+        } finally {
+            channel.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
+        }
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.ratis;
 
+import java.security.cert.X509Certificate;
 import java.util.Objects;
 import javax.net.ssl.SSLException;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -84,7 +85,10 @@ final class RaftNegotiator implements ProtocolNegotiator {
         SslHandler ssl = channel.pipeline().get(SslHandler.class);
         var unused = ssl.handshakeFuture().addListener(handshake -> {
             if (handshake.isSuccess()) {
-                Runnable gone = tls.admission().admit(ssl.engine().getSession(), channel::close);
+                var certificate = (X509Certificate) ssl.engine().getSession().getPeerCertificates()[0];
+                // Closing below HTTP/2 skips its graceful shutdown, which waits for streams that never end.
+                Runnable gone =
+                        tls.admission().admit(certificate, channel.pipeline().context(ssl)::close);
                 var unusedToo = channel.closeFuture().addListener(closed -> gone.run());
             }
         });

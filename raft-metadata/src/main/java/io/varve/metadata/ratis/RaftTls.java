@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.ratis;
 
-import javax.net.ssl.SSLSession;
+import java.security.cert.X509Certificate;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -26,6 +26,6 @@ public record RaftTls(
     /** Looks after connections whose certificate may be revoked while they stand. */
     public interface Admission {
         /** Returns what is to be run when the connection is gone. */
-        Runnable admit(SSLSession session, Runnable close);
+        Runnable admit(X509Certificate certificate, Runnable close);
     }
 }

@@ -11,8 +11,9 @@ final class RatisTls {
 
     private RatisTls() {}
 
-    /** Adds to what the server is built with. */
-    static void add(RaftTls tls, Parameters parameters) {
+    /** Adds to what the server is built with. The result must be attached to the server once that runs. */
+    static DialedVoters add(RaftTls tls, Parameters parameters) {
+        var dialed = new DialedVoters(tls);
         var before = GrpcConfigKeys.Server.servicesCustomizer(parameters);
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
@@ -22,10 +23,11 @@ final class RatisTls {
                     parameters,
                     GrpcTlsConfig.newBuilder()
                             .setKeyManager(tls.keys())
-                            .setTrustManager(tls.trust())
+                            .setTrustManager(dialed)
                             .setMutualTls(true)
                             .setSslProvider(SslProvider.JDK)
                             .build());
         }
+        return dialed;
     }
 }
