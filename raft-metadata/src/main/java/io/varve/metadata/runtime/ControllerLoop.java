@@ -10,6 +10,7 @@ import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.QuorumListener;
 import io.varve.metadata.QuorumState;
 import io.varve.metadata.command.BrokerRef;
+import io.varve.metadata.command.CommandBody.FenceBrokers;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.controller.BrokerPort;
 import io.varve.metadata.controller.CommandPort;
@@ -173,6 +174,9 @@ public final class ControllerLoop implements AutoCloseable {
 
         @Override
         public void submit(MetadataCommand command, Completion completion) {
+            if (command.body() instanceof FenceBrokers fence) {
+                fence.brokers().forEach(broker -> LOG.info("fencing node {}: {}", broker.nodeId(), fence.reason()));
+            }
             var unused = quorum.submit(command.nowMillis() == 0 ? command.at(loop.nowMillis()) : command)
                     .whenComplete((reply, failure) -> loop.post(() -> answer(completion, reply, failure)));
         }
