@@ -26,6 +26,10 @@ final class VoterConnections implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(VoterConnections.class);
 
     private static final Duration PERIOD = Duration.ofSeconds(1);
+
+    /** A starting voter's connections are new, and its first election may be slow for other reasons. */
+    private static final int SKIPPED_CHECKS = 15;
+
     private static final int FIRST_LIMIT = 4;
     private static final int MAX_LIMIT = 32;
     private static final long SILENT_MILLIS = 1_000;
@@ -38,6 +42,7 @@ final class VoterConnections implements AutoCloseable {
     private final SteadyTimer timer = new SteadyTimer("raft-connections", TaskWatch.NONE);
 
     private Map<RaftPeerId, Stall> stalls = Map.of(); // Confined to the timer.
+    private int skipped; // Confined to the timer.
 
     /**
      * A voter that is stalled at this commit index.
@@ -54,6 +59,10 @@ final class VoterConnections implements AutoCloseable {
     }
 
     private void check() {
+        if (skipped < SKIPPED_CHECKS) {
+            skipped++;
+            return;
+        }
         RaftServer.Division division;
         try {
             division = server.getDivision(group);
