@@ -19,6 +19,7 @@ import java.util.function.Consumer;
  * .lock             held by the process whose id is inside
  * catalogue         which logs exist: append-only
  * epochs            all epoch chains: append-only, durable before the first batch of an epoch is written
+ * topics            names of the topics, written by the node for varve debug; nothing depends on it
  * checkpoints       high watermark, recovery point and log start of all logs: replaced as a whole
  * journal/NN.journal  what was flushed for many logs at once
  * logs/ID/BASE.log, .index, .timeindex, .producers, and damaged if it is

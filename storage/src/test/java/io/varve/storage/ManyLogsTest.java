@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.storage.file.TimedFiles;
 import io.varve.storage.testkit.SimFs;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -61,6 +62,48 @@ class ManyLogsTest {
             try (DataDirectory again = reopened(disk)) {
                 assertThat(again.logs()).as("seed " + seed).hasSize(101);
             }
+        }
+    }
+
+    @Test
+    void shouldReportNoDamageAfterAPowerLossWhileManyLogsAreCreated() throws Exception {
+        for (long seed = 1; seed <= 60; seed++) {
+            SimFs disk = new SimFs(seed);
+            DataDirectory directory = Directories.format(disk.newProcess(), ROOT, LogSettings.DEFAULT);
+            directory.create(LOG, LogSettings.DEFAULT);
+            int count = seed % 2 == 0 ? 40 : 400; // less and more than a page of entries
+            disk.crashAfter(2, true); // written, and not flushed
+            assertThatThrownBy(() -> directory.createAll(logs(count))).isInstanceOf(LogException.class);
+
+            StorageCheck check = StorageCheck.of(disk.newProcess(), ROOT);
+
+            assertThat(check.problems())
+                    .as("seed %d: %s", seed, check.findings())
+                    .isZero();
+            try (DataDirectory again = reopened(disk)) {
+                assertThat(again.logs()).as("seed " + seed).containsKey(LOG);
+            }
+            assertThat(StorageCheck.of(disk.newProcess(), ROOT).findings())
+                    .as("seed " + seed)
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void shouldReportAHoleInTheCatalogueThatLostALogWithRecords() throws Exception {
+        SimFs disk = new SimFs(1);
+        LogId written = new LogId(new UUID(7, 7), 20);
+        try (DataDirectory directory = Directories.format(disk.newProcess(), ROOT, LogSettings.DEFAULT)) {
+            directory.createAll(logs(400));
+            directory.find(written).orElseThrow().stage(Batches.at(0, 1, Batches.produced(1, "a")));
+        }
+        byte[] catalogue = disk.contents(ROOT.resolve("catalogue"));
+        Arrays.fill(catalogue, 512, 1024, (byte) 0);
+        disk.put(ROOT.resolve("catalogue"), catalogue);
+
+        assertThat(StorageCheck.of(disk.newProcess(), ROOT).problems()).isEqualTo(1);
+        try (DataDirectory again = reopened(disk)) {
+            assertThat(again.logs()).containsKey(written);
         }
     }
 

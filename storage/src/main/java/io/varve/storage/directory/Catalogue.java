@@ -79,6 +79,11 @@ final class Catalogue implements AutoCloseable {
         return entries.damaged();
     }
 
+    /** See {@link EntryFile#hasOnlyHoles}. */
+    boolean hasOnlyHoles() {
+        return entries.hasOnlyHoles();
+    }
+
     synchronized List<LogId> ids() {
         return List.copyOf(incarnations.keySet());
     }

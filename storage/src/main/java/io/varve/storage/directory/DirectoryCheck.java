@@ -55,15 +55,26 @@ public final class DirectoryCheck {
             found(MetaFile.NAME, Severity.DAMAGED, String.valueOf(e.getMessage()), remedy);
         }
         Catalogue catalogue = Catalogue.inspect(files, path.resolve("catalogue"));
-        shared("catalogue", catalogue.damaged(), "the next start takes up the logs that are there");
+        Set<LogId> ids = new TreeSet<>(catalogue.ids());
+        folders(ids);
+        // A log's directory is created after its entry is durable, so one without an entry proves that a hole is
+        // damage.
+        boolean interrupted =
+                catalogue.hasOnlyHoles() && ids.size() == catalogue.ids().size();
+        shared("catalogue", catalogue.damaged() && !interrupted, "the next start takes up the logs that are there");
+        if (interrupted) {
+            found(
+                    "catalogue",
+                    Severity.NOTE,
+                    "the creation of logs was interrupted",
+                    "the next start rewrites the file");
+        }
         EpochFile epochs = EpochFile.inspect(files, path.resolve("epochs"));
         shared("epochs", epochs.damaged(), "the next start builds them from the batches");
         @Nullable
         Map<LogId, Checkpoint> checkpoints = new Checkpoints(files, path).read().orElse(null);
         boolean wanted = checkpoints == null && !catalogue.ids().isEmpty();
         shared("checkpoints", wanted, "the next start checks every last segment in full");
-        Set<LogId> ids = new TreeSet<>(catalogue.ids());
-        folders(ids);
         for (LogId id : ids) {
             Checkpoint checkpoint = checkpoints == null ? null : checkpoints.getOrDefault(id, Checkpoint.NONE);
             var chain = epochs.damaged() || epochs.chain(id).entries().isEmpty() ? null : epochs.chain(id);

@@ -24,14 +24,17 @@ import org.jspecify.annotations.Nullable;
  * 16  entries        payload, CRC32C of (index of the entry, payload) uint32
  * </pre>
  *
- * The entries have one size so that a torn end can be told from damage: behind the first bad entry no good one follows, and none of the bad ones was
- * written from end to end. A power loss while many are appended may leave a hole, which passes for damage; all that was durable is found then, too.
+ * The entries have one size so that a torn end can be told from damage. A power loss keeps any subset of the sectors of an append, and the others read as
+ * zeros, so good entries may follow a hole. A hole in the last 4 KiB is a torn end and is cut off. One that begins earlier may also be a durable page that
+ * the disk lost, so the owner recovers as from damage; {@link #hasOnlyHoles} tells it that a power loss is a possible cause.
  *
  * <p><i>thread-safe</i>
  */
 final class EntryFile implements AutoCloseable {
     private static final int HEADER_BYTES = 16;
     private static final int CRC_BYTES = Integer.BYTES;
+    private static final int SECTOR_BYTES = 512;
+    private static final int PAGE_BYTES = 4096;
 
     /** The entries of one append on their way. */
     private static final class Pending {
@@ -55,6 +58,7 @@ final class EntryFile implements AutoCloseable {
     private ByteBuffer content = ByteBuffer.allocate(0); // guarded by writing
 
     private boolean damaged;
+    private boolean onlyHoles;
     private final ReentrantLock writing = new ReentrantLock();
     private List<Pending> pending = new ArrayList<>(); // guarded by this
     private @Nullable StoreFile file; // guarded by writing
@@ -104,6 +108,11 @@ final class EntryFile implements AutoCloseable {
         return damaged;
     }
 
+    /** Whether a power loss during one large append explains all that is {@link #damaged}. */
+    boolean hasOnlyHoles() {
+        return onlyHoles;
+    }
+
     /** Fills {@link #found} and the content; changes no file. */
     private void parse() throws IOException {
         ByteBuffer all = files.exists(path) ? SmallFile.readRaw(files, path) : ByteBuffer.allocate(0);
@@ -112,22 +121,31 @@ final class EntryFile implements AutoCloseable {
             return;
         }
         int whole = (all.limit() - HEADER_BYTES) / entryBytes;
-        boolean bad = false;
+        int firstBad = whole;
+        boolean rotted = false;
         for (int i = 0; i < whole; i++) {
-            ByteBuffer payload = all.slice(HEADER_BYTES + i * entryBytes, entryBytes - CRC_BYTES);
-            boolean good = all.getInt(HEADER_BYTES + (i + 1) * entryBytes - CRC_BYTES) == crc(i, payload);
-            damaged |= good ? bad : isWritten(payload, all.getInt(HEADER_BYTES + (i + 1) * entryBytes - CRC_BYTES));
-            bad |= !good;
-            if (good) {
+            int at = HEADER_BYTES + i * entryBytes;
+            ByteBuffer payload = all.slice(at, entryBytes - CRC_BYTES);
+            if (all.getInt(at + entryBytes - CRC_BYTES) == crc(i, payload)) {
                 found.add(payload);
+            } else {
+                firstBad = Math.min(firstBad, i);
+                rotted |= !isUnfinished(all, at);
             }
+        }
+        onlyHoles = !rotted && found.size() > firstBad && (whole - firstBad) * entryBytes >= PAGE_BYTES;
+        damaged = rotted || onlyHoles;
+        if (!damaged) {
+            found.subList(firstBad, found.size()).clear();
         }
         content = all;
     }
 
-    /** Of an entry that a crash interrupted one end is still zero: at most two pages hold it. So both ends of a bad one mean that it has rotted. */
-    private static boolean isWritten(ByteBuffer payload, int crc) {
-        return (payload.getLong(0) | payload.getLong(Long.BYTES)) != 0 && crc != 0;
+    /** Whether a bad entry lacks its end, or the part that lies in its first sector. An entry begins with its kind, which is never zero. */
+    private boolean isUnfinished(ByteBuffer all, int at) {
+        int inFirstSector = Math.min(2 * Long.BYTES, SECTOR_BYTES - at % SECTOR_BYTES);
+        return all.getInt(at + entryBytes - CRC_BYTES) == 0
+                || all.slice(at, inFirstSector).equals(ByteBuffer.allocate(inFirstSector));
     }
 
     private void load() throws IOException {
