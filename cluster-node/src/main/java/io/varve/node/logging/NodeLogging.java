@@ -42,9 +42,15 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
         console.setContext(context);
         console.setEncoder(encoder);
         console.start();
+        var guard = new FloodGuard();
+        var own = context.getLogger("io.varve");
         var queue = new AsyncAppender() {
             @Override
-            protected synchronized void append(ILoggingEvent line) {
+            protected synchronized void append(ILoggingEvent logged) {
+                ILoggingEvent line = own.isDebugEnabled() ? logged : guard.filter(logged);
+                if (line == null) {
+                    return;
+                }
                 if (getRemainingCapacity() > 0) {
                     super.append(line);
                 } else if (line.getLoggerName().equals(AuditLog.NAME)) {
@@ -62,14 +68,15 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
         var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);
         root.addAppender(queue);
-        context.getLogger("io.varve").setLevel(Level.INFO);
+        own.setLevel(Level.INFO);
         context.getLogger(AuditLog.NAME).setLevel(Level.INFO);
         quietRatis(context);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 
-    /** Names the node in every line from now on, and sets the level of the node's own loggers. */
+    /** Names the node in every line from now on, sets the level of the node's own loggers, and takes over gRPC's lines. */
     public static void apply(IdentityConfig identity) {
+        JdkLogBridge.install();
         if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
             context.putProperty(NODE_PROPERTY, Integer.toString(identity.id()));
             context.getLogger("io.varve")

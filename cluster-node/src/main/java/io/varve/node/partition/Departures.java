@@ -59,7 +59,10 @@ final class Departures {
                 .handle((done, failure) -> true) // what went wrong before was told
                 .thenApplyAsync(ready -> take(name, farewell, before == null), disk)
                 .exceptionally(failure -> {
-                    LOG.error("partition {}: its files cannot be taken away", name, failure);
+                    LOG.warn(
+                            "partition {}: its files were not removed; the next start removes them or sets them aside",
+                            name,
+                            failure);
                     return Outcome.KEPT;
                 });
         all.put(replica, new Departure(outcome, name, farewell));
@@ -72,10 +75,12 @@ final class Departures {
         } catch (LogException e) {
             boolean again = e.kind() == Kind.DISK_FULL;
             if (isFirst || !again) {
-                LOG.error(
-                        "partition {}: its files cannot be taken away{}",
+                LOG.warn(
+                        "partition {}: its files were not removed; {}",
                         name,
-                        again ? ", which is tried until the disk has room" : "",
+                        again
+                                ? "this is retried until the disk has room"
+                                : "the next start removes them or sets them aside",
                         e);
             }
             return again ? Outcome.AGAIN : Outcome.KEPT;
