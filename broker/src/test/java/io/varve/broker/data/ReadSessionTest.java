@@ -74,6 +74,11 @@ class ReadSessionTest {
         List<TestReader> stalled = new ArrayList<>();
         while (node.readBudget().usedBytes() < BUDGET) {
             TestReader reader = reader(1);
+            await().pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() -> reader.readyDeliveries() == 1);
+            // Otherwise a second read races with the close, and its charge or its wait for the budget would count here.
+            reader.handles.get(0).demand(false);
             reader.sendUnread();
             reader.handles.get(0).close();
             stalled.add(reader);

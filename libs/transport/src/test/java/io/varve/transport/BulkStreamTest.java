@@ -235,7 +235,12 @@ class BulkStreamTest {
             loopback.start(call);
             Loopback.waitUntilReady(call);
             int sent = 0;
-            while (sent < 1_000 && becomesReady(call)) {
+            while (sent < 1_000) {
+                if (sent * 100_000L < 4L << 20) {
+                    Loopback.waitUntilReady(call); // The server's window has room, however slow the machine is.
+                } else if (!becomesReady(call)) {
+                    break;
+                }
                 ByteBuf payload = randomPayload(new Random(1), 100_000);
                 call.sendMessage(batch(++sent, payload));
                 payload.release();

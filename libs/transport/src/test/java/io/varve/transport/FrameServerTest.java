@@ -220,8 +220,8 @@ class FrameServerTest {
     }
 
     private List<String> lines() {
-        return List.copyOf(log.list).stream()
-                .map(ILoggingEvent::getFormattedMessage)
-                .toList();
+        synchronized (log) { // The event loops append under this lock.
+            return log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+        }
     }
 }

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -218,7 +219,8 @@ class LoginTest {
     }
 
     private void assertNothingIsServed() {
-        assertThatThrownBy(() -> ask(heartbeat())).isInstanceOf(EOFException.class);
+        // The connection is reset if the request arrives just before the node closes it.
+        assertThatThrownBy(() -> ask(heartbeat())).isInstanceOfAny(EOFException.class, SocketException.class);
         assertThat(served).isEmpty();
     }
 
