@@ -5,6 +5,7 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.ResignLeadership;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.control.ReplicaGrpcService;
 import io.varve.node.partition.DamagedReplicas;
@@ -127,6 +128,10 @@ final class PartitionsStep implements NodeStep {
         awaited(base.controller().client().reached(base.broker().broker().brokerEpoch()), "bring it the metadata");
         made.follow(base.metadata().source());
         awaited(session.unfenced(), "let it take part");
+    }
+
+    MetadataImage image() {
+        return base.metadata().source().image();
     }
 
     NodePartitions partitions() {

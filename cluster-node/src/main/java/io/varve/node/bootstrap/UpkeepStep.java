@@ -5,6 +5,7 @@ import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.debug.TopicNamesFile;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.upkeep.CodecCheck;
 import io.varve.node.upkeep.Compactor;
@@ -13,6 +14,7 @@ import io.varve.node.upkeep.NodeRetentionClock;
 import io.varve.node.upkeep.Upkeep;
 import io.varve.storage.LogException;
 import io.varve.storage.file.RealFiles;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,7 @@ final class UpkeepStep implements NodeStep {
     private final SteadyTimer compactionTimer;
 
     private @Nullable Compactor compactor;
+    private final TopicNamesFile names;
 
     UpkeepStep(
             NodeConfig config,
@@ -45,6 +48,7 @@ final class UpkeepStep implements NodeStep {
         this.data = data;
         this.partitions = partitions;
         this.disk = disk;
+        this.names = new TopicNamesFile(new RealFiles(), config.storage().directory());
         this.timer = new SteadyTimer("upkeep", tasks);
         this.compactionTimer = new SteadyTimer("compaction", tasks);
     }
@@ -66,7 +70,17 @@ final class UpkeepStep implements NodeStep {
         upkeep.checkDisk();
         upkeep.start(timer, config.timers(), config.disk().checkInterval());
         compactionTimer.execute(new CodecCheck(health)); // aside: it takes a moment, and nobody waits for it
+        timer.every("topic names", Duration.ofSeconds(1), this::writeTopicNames);
         startCompaction();
+    }
+
+    private void writeTopicNames() {
+        if (data.directory().failure().isEmpty()) { // P36
+            names.update(
+                    partitions.partitions().table().all().stream()
+                            .map(hosted -> hosted.partition().id()),
+                    partitions.image().topics());
+        }
     }
 
     private void startCompaction() {
@@ -86,5 +100,8 @@ final class UpkeepStep implements NodeStep {
         }
         compactionTimer.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
         timer.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
+        if (running != null) {
+            writeTopicNames();
+        }
     }
 }

@@ -3,6 +3,7 @@ package io.varve.it.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -105,6 +107,12 @@ class CliIT {
 
         copy(varve.ok("consume", topic, "-o", "jsonl"), "jsonl", topic + "-json", original);
         copy(original, lengths, topic + "-lengths", original);
+
+        Path data = CLUSTER.nodeDirectory().resolve("data");
+        Path names = data.resolve("topics");
+        await().atMost(Duration.ofMinutes(1))
+                .until(() -> Files.exists(names) && Files.readString(names).contains("=" + topic + " 2"));
+        copy(varve.ok("debug", "dump-records", data.toString(), "--topic", topic), "jsonl", topic + "-files", original);
     }
 
     private void copy(byte[] records, String format, String to, byte[] original) throws IOException {
