@@ -9,6 +9,7 @@ import io.varve.client.Tls;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.TlsProblem;
 import io.varve.proto.UserPath;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -201,6 +202,11 @@ public final class ConnectionOptions {
                             : Tls.fromPem(ca, certificate.get(), key.orElseThrow()))
                     .reload());
         } catch (IllegalArgumentException e) {
+            Optional<TlsProblem> problem = TlsProblem.of(e);
+            if (problem.isPresent()) {
+                throw CommandFailure.usage(
+                        problem.get().message(), problem.get().hint());
+            }
             throw CommandFailure.usage(
                     String.valueOf(e.getMessage()),
                     certificate.isPresent()

@@ -3,6 +3,7 @@ package io.varve.client;
 
 import io.varve.transport.ClientTrust;
 import io.varve.transport.TlsFileException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /** Encrypted connections, and whose nodes a client believes to be those of its cluster. <i>Immutable.</i> */
@@ -25,7 +26,7 @@ public final class Tls {
         try {
             return new Tls(ClientTrust.of(authorities), false);
         } catch (TlsFileException e) {
-            throw new IllegalArgumentException(e.getMessage(), e);
+            throw unusable(e);
         }
     }
 
@@ -43,13 +44,18 @@ public final class Tls {
         try {
             return new Tls(ClientTrust.of(authorities, certificate, key), false);
         } catch (TlsFileException e) {
-            throw new IllegalArgumentException(e.getMessage(), e);
+            throw unusable(e);
         }
     }
 
     /** The same with a look at its files every ten seconds: new ones count for what begins afterwards, unusable ones do not. */
     public Tls reload() {
         return new Tls(trust, true);
+    }
+
+    private static IllegalArgumentException unusable(TlsFileException e) {
+        boolean missing = e.getCause() instanceof NoSuchFileException;
+        return new IllegalArgumentException(e.getMessage() + (missing ? "" : "; " + e.hint()), e);
     }
 
     boolean reloads() {

@@ -7,6 +7,7 @@ import io.varve.node.debug.RecordDump;
 import io.varve.node.debug.StoredTopic;
 import io.varve.node.debug.TopicDump;
 import io.varve.node.debug.TopicNamesFile;
+import io.varve.proto.ShellWord;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -117,7 +118,8 @@ final class DumpRecords implements Callable<Integer> {
             throw DebugFailure.noSuchTopic(
                     "all logs of topic " + wanted + " were set aside",
                     "print each by its path, for example: varve debug dump-records "
-                            + matching.get(0).logs().get(0).folder());
+                            + ShellWord.of(
+                                    matching.get(0).logs().get(0).folder().toString()));
         }
         boolean unnamed = all.stream().anyMatch(one -> one.known() == null);
         throw DebugFailure.noSuchTopic(
@@ -149,6 +151,6 @@ final class DumpRecords implements Callable<Integer> {
     }
 
     private String pathsText() {
-        return paths.stream().map(Path::toString).collect(Collectors.joining(" "));
+        return paths.stream().map(path -> ShellWord.of(path.toString())).collect(Collectors.joining(" "));
     }
 }

@@ -4,10 +4,7 @@ package io.varve.cli.cert;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import java.io.IOException;
-import java.io.StringReader;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -21,8 +18,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.HexFormat;
+import java.util.List;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
-import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
@@ -37,12 +34,12 @@ import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.bc.BcX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
-import org.bouncycastle.openssl.PEMKeyPair;
-import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentVerifierProviderBuilder;
+import org.bouncycastle.pkcs.PKCSException;
 import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequestBuilder;
 
 /** Signs the certificates of one cluster's nodes and clients. <i>Immutable.</i> */
@@ -86,37 +83,38 @@ public final class Authority {
     }
 
     public static Authority open(Path directory) {
-        Path file = directory.resolve(KEY);
         try {
-            X509CertificateHolder certificate = read(directory.resolve(CERTIFICATE), X509CertificateHolder.class);
-            Object found = read(file, Object.class);
-            PrivateKeyInfo info = found instanceof PEMKeyPair pair ? pair.getPrivateKeyInfo() : (PrivateKeyInfo) found;
-            return new Authority(certificate, new JcaPEMKeyConverter().getPrivateKey(info));
+            List<X509CertificateHolder> certificates =
+                    PemInput.read(directory.resolve(CERTIFICATE)).all(X509CertificateHolder.class);
+            PrivateKey key = PemInput.read(directory.resolve(KEY)).privateKey();
+            // While a CA is replaced, ca.crt holds the old certificate and the new one.
+            for (X509CertificateHolder certificate : certificates) {
+                if (isKeyOf(certificate, key)) {
+                    return new Authority(certificate, key);
+                }
+            }
+            throw new IOException(CERTIFICATE + " has no certificate in PEM that belongs to " + KEY);
         } catch (NoSuchFileException e) {
             throw new CommandFailure(
                     ExitStatus.NOT_FOUND, "NO_AUTHORITY", "there is no " + e.getFile(), "varve cert ca makes it");
-        } catch (IOException | ClassCastException e) {
+        } catch (IOException e) {
             throw new CommandFailure(
                     ExitStatus.FAILURE,
                     "CERTIFICATE_UNUSABLE",
                     "the authority in " + directory + " cannot be used: " + e.getMessage(),
-                    "ca.crt and ca.key must be in PEM, and the key without a password");
+                    "ca.crt and ca.key must be the certificate and the key of one CA, both in PEM");
         }
     }
 
-    static <T> T read(Path file, Class<T> kind) throws IOException {
-        try (PEMParser parser = new PEMParser(new StringReader(text(file)))) {
-            Object found = parser.readObject();
-            if (found == null) {
-                throw new IOException(file + " has nothing in PEM");
-            }
-            return kind.cast(found);
+    private static boolean isKeyOf(X509CertificateHolder certificate, PrivateKey key) throws IOException {
+        PublicKey claimed = new JcaPEMKeyConverter().getPublicKey(certificate.getSubjectPublicKeyInfo());
+        try {
+            return new JcaPKCS10CertificationRequestBuilder(certificate.getSubject(), claimed)
+                    .build(signer(key))
+                    .isSignatureValid(new JcaContentVerifierProviderBuilder().build(claimed));
+        } catch (OperatorCreationException | PKCSException otherAlgorithm) {
+            return false;
         }
-    }
-
-    /** A request may have come by mail, and through any editor. */
-    private static String text(Path file) throws IOException {
-        return new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).replaceAll("[^ -~\\r\\n]", "");
     }
 
     /** Writes tls.key, tls.crt and ca.crt; returns the serial number. */

@@ -44,7 +44,15 @@ final class CertSign implements Callable<Integer> {
         Subject subject;
         PublicKey key;
         try {
-            var request = Authority.read(file, PKCS10CertificationRequest.class);
+            var requests = PemInput.read(file).all(PKCS10CertificationRequest.class);
+            if (requests.isEmpty()) {
+                throw unusable(file + " is no request for a certificate, or a damaged one");
+            }
+            if (requests.size() > 1) {
+                throw CommandFailure.usage(
+                        file + " has " + requests.size() + " requests", "put each into a file of its own");
+            }
+            var request = requests.get(0);
             key = new JcaPEMKeyConverter().getPublicKey(request.getSubjectPublicKeyInfo());
             if (!request.isSignatureValid(new JcaContentVerifierProviderBuilder().build(key))) {
                 throw unusable(file + " was not signed with the key that it names");
@@ -52,11 +60,8 @@ final class CertSign implements Callable<Integer> {
             subject = Subject.of(request);
         } catch (NoSuchFileException e) {
             throw unusable("there is no file " + file);
-        } catch (IOException
-                | OperatorCreationException
-                | PKCSException
-                | ClassCastException
-                | IllegalStateException e) {
+        } catch (IOException | OperatorCreationException | PKCSException | IllegalStateException e) {
+
             throw unusable(file + " is no request for a certificate, or a damaged one");
         }
         Authority signer = authority.open(console);

@@ -3,6 +3,7 @@ package io.varve.cli.cert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -70,6 +71,20 @@ class AuthorityTest {
         assertTrusted(issued);
     }
 
+    @Test
+    void shouldSignWithTheCertificateThatBelongsToTheKey() throws Exception {
+        Authority.create(directory);
+        Authority.create(directory.resolve("old"));
+        Path ca = directory.resolve("ca.crt");
+        byte[] own = subjectKey(ca);
+        String old = Files.readString(directory.resolve("old/ca.crt"));
+        Files.writeString(ca, old + Files.readString(ca));
+        assertThat(authorityKey(issue(NODE))).isEqualTo(own);
+
+        Files.writeString(ca, old);
+        assertThatThrownBy(() -> Authority.open(directory)).hasMessageContaining("belongs to ca.key");
+    }
+
     private Path issue(Subject subject) {
         Authority.open(directory).issue(subject, subject.place(directory));
         return subject.place(directory).resolve("tls.crt");
@@ -124,6 +139,6 @@ class AuthorityTest {
     }
 
     private static Extensions extensions(Path file) throws IOException {
-        return Authority.read(file, X509CertificateHolder.class).getExtensions();
+        return PemInput.read(file).all(X509CertificateHolder.class).get(0).getExtensions();
     }
 }

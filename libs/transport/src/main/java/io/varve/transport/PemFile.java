@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
+import io.varve.proto.ShellWord;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -15,6 +16,7 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,6 +31,15 @@ final class PemFile {
 
     /** What a DER file of either kind begins with. */
     private static final byte SEQUENCE = 0x30;
+
+    private static final String SEQUENCE_START = "30([0-7].|80|81..|82....|83......)";
+    /** A PFX begins with its version, 3. */
+    private static final Pattern PKCS12 = Pattern.compile(SEQUENCE_START + "020103");
+    /** An EncryptedPrivateKeyInfo begins with an algorithm of PKCS#5 or PKCS#12. */
+    private static final Pattern ENCRYPTED_DER =
+            Pattern.compile(SEQUENCE_START + SEQUENCE_START + "06..2a864886f70d01(05|0c)");
+
+    private static final String JKS = "feedfeed";
 
     private final Path file;
     private final List<Block> blocks;
@@ -73,6 +84,7 @@ final class PemFile {
 
     /** In the order of the file; at least one. */
     List<X509Certificate> certificates() throws TlsFileException {
+        refuseKeyStore("-nokeys", ".crt");
         try {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");
             List<X509Certificate> all = new ArrayList<>();
@@ -96,13 +108,14 @@ final class PemFile {
     }
 
     PrivateKey privateKey() throws TlsFileException {
+        refuseKeyStore("-nocerts -nodes", ".key");
+        if (blocks.isEmpty() && ENCRYPTED_DER.matcher(startInHex()).lookingAt()) {
+            throw encrypted(" -inform DER");
+        }
         try {
             for (Block block : blocks) {
-                if (block.label.equals("ENCRYPTED PRIVATE KEY") || block.body.contains("ENCRYPTED")) {
-                    throw new TlsFileException(
-                            "the key in " + file + " is protected by a password",
-                            "openssl pkey -in " + file
-                                    + " -out plain.key removes it; let nobody else read the new file");
+                if (block.label.equals("ENCRYPTED PRIVATE KEY") || block.body.contains("4,ENCRYPTED")) {
+                    throw encrypted("");
                 }
                 if (block.label.endsWith("PRIVATE KEY")) {
                     return PrivateKeys.of(block.label, decoded(block.body));
@@ -114,10 +127,43 @@ final class PemFile {
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new TlsFileException(
                     file + " has a key that cannot be used: " + e.getMessage(),
-                    "keys are RSA or EC; openssl pkey -in " + file + " -noout -text shows what it is",
+                    "keys are RSA or EC; see what this one is: openssl pkey -in " + quoted("") + " -noout -text",
                     e);
         }
         throw new TlsFileException(file + " has no private key", "it has a line -----BEGIN PRIVATE KEY-----");
+    }
+
+    private TlsFileException encrypted(String options) {
+        return new TlsFileException(
+                "the key in " + file + " is protected by a password",
+                "use a decrypted copy in its place: openssl pkey" + options + " -in " + quoted("") + " -out "
+                        + quoted(".plain"));
+    }
+
+    /** @param selection the options with which {@code openssl pkcs12} extracts what the caller needs */
+    private void refuseKeyStore(String selection, String suffix) throws TlsFileException {
+        if (PKCS12.matcher(startInHex()).lookingAt()) {
+            throw new TlsFileException(
+                    file + " is a PKCS#12 key store, and Varve reads PEM",
+                    "use a converted copy in its place (an old store needs -legacy too): openssl pkcs12 -in "
+                            + quoted("") + " " + selection + " -out " + quoted(suffix));
+        }
+        if (startInHex().startsWith(JKS)) {
+            throw new TlsFileException(
+                    file + " is a Java key store (JKS), and Varve reads PEM",
+                    "convert it through PKCS#12: keytool -importkeystore -srckeystore " + quoted("") + " -destkeystore "
+                            + quoted(".p12") + " -deststoretype PKCS12 && openssl pkcs12 -in " + quoted(".p12") + " "
+                            + selection + " -out " + quoted(suffix));
+        }
+    }
+
+    private String startInHex() {
+        return HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, 24));
+    }
+
+    /** The file's name with a suffix, as a word for a shell. */
+    private String quoted(String suffix) {
+        return ShellWord.of(file + suffix);
     }
 
     private boolean isDer() {

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.cert;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.ExitStatus;
+import io.varve.proto.ShellWord;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.PrivateKey;
+import java.util.ArrayList;
+import java.util.List;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.openssl.PEMEncryptedKeyPair;
+import org.bouncycastle.openssl.PEMKeyPair;
+import org.bouncycastle.openssl.PEMParser;
+import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
+import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
+
+/** The objects in a PEM file, which may have come by mail and through any editor. <i>Immutable.</i> */
+record PemInput(Path file, List<Object> objects) {
+    static PemInput read(Path file) throws IOException {
+        String text = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).replaceAll("[^ -~\\r\\n]", "");
+        List<Object> objects = new ArrayList<>();
+        try (PEMParser parser = new PEMParser(new StringReader(text))) {
+            for (Object next = parser.readObject(); next != null; next = parser.readObject()) {
+                objects.add(next);
+            }
+        } catch (IOException | IllegalStateException e) {
+            if (objects.isEmpty()) { // Damage behind a usable object does no harm.
+                throw new IOException(file + " is damaged: " + e.getMessage(), e);
+            }
+        }
+        return new PemInput(file, objects);
+    }
+
+    /** The distinct objects of one kind, in the order of the file. */
+    <T> List<T> all(Class<T> kind) {
+        return objects.stream()
+                .filter(kind::isInstance)
+                .map(kind::cast)
+                .distinct()
+                .toList();
+    }
+
+    /** The first private key. Curve parameters or certificates may precede it. */
+    PrivateKey privateKey() throws IOException {
+        for (Object object : objects) {
+            if (object instanceof PEMKeyPair pair) {
+                return new JcaPEMKeyConverter().getPrivateKey(pair.getPrivateKeyInfo());
+            }
+            if (object instanceof PrivateKeyInfo info) {
+                return new JcaPEMKeyConverter().getPrivateKey(info);
+            }
+        }
+        boolean encrypted = !all(PKCS8EncryptedPrivateKeyInfo.class).isEmpty()
+                || !all(PEMEncryptedKeyPair.class).isEmpty();
+        String key = ShellWord.of(file.toString());
+        String plain = ShellWord.of(file + ".plain");
+        String original = ShellWord.of(file + ".orig");
+        throw new CommandFailure(
+                ExitStatus.FAILURE,
+                "CERTIFICATE_UNUSABLE",
+                encrypted ? "the key in " + file + " is protected by a password" : file + " has no private key in PEM",
+                encrypted || objects.isEmpty()
+                        ? "put a plain PEM copy in its place: openssl pkey -in %1$s -out %2$s && mv %1$s %3$s && mv %2$s %1$s"
+                                .formatted(key, plain, original)
+                        : "it must be the key of ca.crt");
+    }
+}
