@@ -44,7 +44,9 @@ record OffsetResets(GroupRouter groups, PartitionLookup lookup, PartitionQueries
                                 .build())
                 .thenCompose(described -> {
                     GroupDescription group = described.get(0);
-                    if (group.hasError()) {
+                    // A group that does not exist yet is created by its first commit.
+                    if (group.hasError()
+                            && group.getError().getReason() != ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND) {
                         throw new BrokerException(group.getError());
                     }
                     if (group.getMembersCount() > 0 && !request.getDryRun()) {

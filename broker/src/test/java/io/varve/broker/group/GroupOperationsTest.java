@@ -12,6 +12,8 @@ import io.varve.broker.fixture.TestImage;
 import io.varve.broker.security.Caller;
 import io.varve.proto.internal.v1.ForwardGroupCallRequest;
 import io.varve.proto.internal.v1.ForwardGroupCallResponse;
+import io.varve.proto.internal.v1.ForwardListOffsetsRequest;
+import io.varve.proto.internal.v1.ForwardListOffsetsResponse;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.DescribeGroupsRequest;
@@ -22,8 +24,11 @@ import io.varve.proto.v1.GroupListing;
 import io.varve.proto.v1.GroupOffset;
 import io.varve.proto.v1.ListGroupsRequest;
 import io.varve.proto.v1.ListGroupsResponse;
+import io.varve.proto.v1.OffsetReset;
+import io.varve.proto.v1.OffsetResetResult;
 import io.varve.proto.v1.OffsetToCommit;
 import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.ResetOffsetsRequest;
 import io.varve.proto.v1.Resource;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,6 +119,36 @@ class GroupOperationsTest {
         assertThat(BrokerException.errorOf(catchThrowable(refused::join)).getMetadataMap())
                 .containsEntry("coordinator", "2");
         assertThat(node.peers.called).isEmpty();
+    }
+
+    @Test
+    void shouldGiveANewGroupItsFirstOffsets() {
+        node.image.topic("remote").partition("remote", 2, List.of(2), List.of(2));
+        node.peers.script(2, forwarded -> {
+            var response = ForwardListOffsetsResponse.newBuilder();
+            ((ForwardListOffsetsRequest) forwarded)
+                    .getRequest()
+                    .getQueriesList()
+                    .forEach(query -> response.getResponseBuilder()
+                            .addResultsBuilder()
+                            .setTopic(query.getTopic())
+                            .setOffset(query.getEnd() ? 9 : 0));
+            return response.build();
+        });
+        var request = ResetOffsetsRequest.newBuilder()
+                .setGroup(here)
+                .addResets(OffsetReset.newBuilder().setTopic("remote").setEnd(true));
+        assertThat(groups.resetOffsets(app, request.setDryRun(true).build())
+                        .join()
+                        .getResultsList())
+                .extracting(OffsetResetResult::getOldOffset, OffsetResetResult::hasError)
+                .containsOnly(tuple(-1L, false));
+        assertThat(describe(app, here).get(0).hasError()).isTrue();
+
+        groups.resetOffsets(app, request.setDryRun(false).build()).join();
+        assertThat(describe(app, here).get(0).getOffsetsList())
+                .extracting(GroupOffset::getTopic, GroupOffset::getCommitted)
+                .containsOnly(tuple("remote", 9L));
     }
 
     @Test

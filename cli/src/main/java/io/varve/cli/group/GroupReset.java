@@ -12,14 +12,16 @@ import io.varve.cli.Table;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
+import io.varve.proto.ShellWord;
+import io.varve.proto.UserPath;
 import io.varve.proto.v1.OffsetReset;
 import io.varve.proto.v1.OffsetResetResult;
 import io.varve.proto.v1.ResetOffsetsRequest;
 import io.varve.proto.v1.ResetOffsetsResponse;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,6 +35,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Positions: beginning, end, an offset, @2026-01-31T12:00:00Z, @2026-01-31 (UTC), @-1h, +100 or -100",
             "(so many records from where the group is), or file:NAME with a line TOPIC,PARTITION,OFFSET for each.",
+            "The file may have a header that names its columns, and a group column as in Kafka's export.",
             "A group with members refuses: they would go on where they are.",
         })
 final class GroupReset implements Callable<Integer> {
@@ -68,7 +71,7 @@ final class GroupReset implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() {
         ResetOffsetsRequest.Builder request =
                 ResetOffsetsRequest.newBuilder().setGroup(group).setDryRun(!execute);
         try {
@@ -76,7 +79,8 @@ final class GroupReset implements Callable<Integer> {
                 if (!names.isEmpty()) {
                     throw CommandFailure.usage("the file names the topics, --topic too", "leave one of them away");
                 }
-                request.addAllResets(OffsetsFile.read(Path.of(to.substring(FILE.length()))));
+                request.addAllResets(
+                        OffsetsFile.read(UserPath.of(to.substring(FILE.length()), console.environment()), group));
             }
             OffsetReset position = to.startsWith(FILE)
                     ? OffsetReset.getDefaultInstance()
@@ -95,6 +99,7 @@ final class GroupReset implements Callable<Integer> {
                                 .groupMessages()
                                 .resetOffsets(request.build())
                                 .join());
+                noteAdjusted(request.getResetsList(), answer);
                 return show(answer);
             }
         } catch (IllegalArgumentException e) {
@@ -119,9 +124,30 @@ final class GroupReset implements Callable<Integer> {
                         .toList();
         if (all.isEmpty()) {
             throw CommandFailure.usage(
-                    "group " + group + " has no positions yet", "--topic says where it is to have some");
+                    "group " + group + " has no committed offsets yet",
+                    "name a topic: varve group reset-offsets " + ShellWord.of(group) + " -t TOPIC --to "
+                            + ShellWord.of(to));
         }
         return all;
+    }
+
+    /** The node moves an offset that the log does not have to the nearest one that it has. */
+    private void noteAdjusted(List<OffsetReset> wanted, ResetOffsetsResponse answer) {
+        Map<String, Long> offsets = new HashMap<>();
+        wanted.stream()
+                .filter(OffsetReset::hasOffset)
+                .forEach(reset -> offsets.put(
+                        reset.getTopic() + (reset.hasPartition() ? ":" + reset.getPartition() : ""),
+                        reset.getOffset()));
+        for (OffsetResetResult one : answer.getResultsList()) {
+            String name = one.getTopic() + ":" + one.getPartition();
+            long offset = offsets.getOrDefault(name, offsets.getOrDefault(one.getTopic(), one.getNewOffset()));
+            if (!one.hasError() && offset != one.getNewOffset() && !output.json()) {
+                console.err()
+                        .println("note: %s has no offset %d; the nearest is %d"
+                                .formatted(name, offset, one.getNewOffset()));
+            }
+        }
     }
 
     private int show(ResetOffsetsResponse answer) {

@@ -1,70 +1,244 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.group;
 
+import io.varve.cli.CommandFailure;
+import io.varve.cli.InputFile;
+import io.varve.client.TopicPartition;
 import io.varve.proto.v1.OffsetReset;
-import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import java.math.BigInteger;
 import java.nio.file.Path;
+import java.text.Normalizer;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Positions from a file: a line {@code TOPIC,PARTITION,OFFSET} for each, as spreadsheets and Kafka's tools write them. Tabs, semicolons and blanks do as well;
- * a first line with names of columns, empty lines and quotes are left out. Stateless.
+ * Reads a group's offsets from a table that a person, a spreadsheet or Kafka's tools wrote. Without a header the columns are
+ * {@code [GROUP,]TOPIC,PARTITION,OFFSET}. A line that could mean two things is refused. <i>Confined to one thread.</i>
  */
 final class OffsetsFile {
-    private static final int COLUMNS = 3;
+    private static final String FORM = "write one line TOPIC,PARTITION,OFFSET per partition, such as orders,0,1500";
+    private static final String BLANKS = " ";
+    private static final List<String> SEPARATORS = List.of("\t", ";", ",", "|", BLANKS);
+    private static final Pattern SEP = Pattern.compile("(?i)\"?sep=(.)[\",;\\s]*");
+    private static final Pattern NUMERIC = Pattern.compile("[-+\u2212]?\\p{Nd}[\\p{Nd} ,.'_]*([eE][-+]?\\d+)?");
+    private static final Pattern WHOLE = Pattern.compile("\\+?(\\p{Nd}+)([.,]00?)?");
+    /** 5.000 and 5,000 are left out: each is five in some countries and five thousand in others. */
+    private static final Pattern GROUPED =
+            Pattern.compile("(?!\\d+[.,]000$)\\+?([1-9]\\d{0,2}([ ,.'_])\\d{3}(\\2\\d{3})*)");
 
-    private OffsetsFile() {}
+    private final Path file;
+    private final String group;
+    private final Map<TopicPartition, Row> rows = new LinkedHashMap<>();
+    private final Set<String> otherGroups = new TreeSet<>();
+    private List<String> separators = SEPARATORS;
+    private @Nullable OffsetColumns header;
+    private String headerSeparator = "";
+    /** Why a line above the table is no row. It is a title if a header follows, and a mistake otherwise. */
+    private @Nullable CommandFailure doubt;
 
-    /** @throws IllegalArgumentException naming the line that is none */
-    static List<OffsetReset> read(Path file) throws IOException {
-        List<OffsetReset> resets = new ArrayList<>();
-        String[] lines = text(file).split("\\R");
-        for (int i = 0; i < lines.length; i++) {
-            String line = lines[i].replace("\"", "").strip();
-            String[] columns = line.split("\\s*[,;\\t]\\s*|\\s+");
-            if (line.isEmpty() || (resets.isEmpty() && isHeader(columns))) {
-                continue;
-            }
-            try {
-                if (columns.length != COLUMNS) {
-                    throw new NumberFormatException();
-                }
-                resets.add(OffsetReset.newBuilder()
-                        .setTopic(columns[0])
-                        .setPartition(Integer.parseInt(columns[1]))
-                        .setOffset(Long.parseLong(columns[2]))
-                        .build());
-            } catch (NumberFormatException e) {
-                throw new IllegalArgumentException(
-                        "line " + (i + 1) + " of " + file + " is not TOPIC,PARTITION,OFFSET: '" + line + "'");
-            }
-        }
-        if (resets.isEmpty()) {
-            throw new IllegalArgumentException("there is no line TOPIC,PARTITION,OFFSET in " + file);
-        }
-        return resets;
+    private int lineNumber;
+
+    private record Row(long offset, int lineNumber) {}
+
+    private OffsetsFile(Path file, String group) {
+        this.file = file;
+        this.group = plain(group);
     }
 
-    private static boolean isHeader(String[] columns) {
-        return columns.length == COLUMNS && !columns[1].matches("-?\\d+") && !columns[2].matches("-?\\d+");
+    /** Returns the rows of this group, which are all rows if the file has no group column. */
+    static List<OffsetReset> read(Path file, String group) {
+        OffsetsFile reader = new OffsetsFile(file, group);
+        for (String line : InputFile.read(file).split("\\R", -1)) {
+            reader.take(plain(line));
+        }
+        return reader.finish();
     }
 
-    /** Editors mark UTF-16 at its beginning, and sometimes UTF-8. */
-    private static String text(Path file) throws IOException {
-        byte[] bytes = Files.readAllBytes(file);
-        boolean utf16 = bytes.length >= 2 && ((bytes[0] & 0xff) == 0xfe || (bytes[0] & 0xff) == 0xff);
-        Charset charset = utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
+    /** Turns no-break spaces, full-width digits and typographic quotes into their ASCII forms. */
+    private static String plain(String text) {
+        return Normalizer.normalize(text, Normalizer.Form.NFKC)
+                .replaceAll("[\u201c\u201d\u201e]", "\"")
+                .replace("\u200b", "");
+    }
+
+    private void take(String line) {
+        lineNumber++;
+        Matcher sep = SEP.matcher(line);
+        if (sep.matches()) {
+            separators = List.of(sep.group(1));
+            return;
+        }
+        if (line.matches("[-=+:,;|\"\\s]*")) {
+            return;
+        }
+        boolean comment = line.matches("\\W*#.*") && !group.startsWith("#");
+        boolean numbers = Stream.of(line.split("[,;|\"\\s]+", -1)).anyMatch(NUMERIC.asMatchPredicate());
+        boolean above = rows.isEmpty() && otherGroups.isEmpty();
         try {
-            String text =
-                    charset.newDecoder().decode(java.nio.ByteBuffer.wrap(bytes)).toString();
-            return text.startsWith("\ufeff") ? text.substring(1) : text;
-        } catch (CharacterCodingException e) {
-            throw new IllegalArgumentException(file + " is neither UTF-8 nor UTF-16: save it as UTF-8");
+            if (!numbers && (above || !comment) && takeHeader(line, comment)) {
+                doubt = above ? null : doubt;
+            } else if (!comment && (numbers || !above)) {
+                takeRow(line);
+            }
+        } catch (IllegalArgumentException e) {
+            CommandFailure failure = CommandFailure.usage(
+                    "line %d of %s, '%s': %s".formatted(lineNumber, file, line.strip(), e.getMessage()), FORM);
+            if (!above || header != null) {
+                throw failure;
+            }
+            doubt = doubt == null ? failure : doubt;
         }
+    }
+
+    private boolean takeHeader(String line, boolean comment) {
+        for (String separator : separators) {
+            List<String> cells = cells(comment ? line.replaceFirst("#", "") : line, separator);
+            Optional<OffsetColumns> found = OffsetColumns.ofHeader(cells, separator.equals(BLANKS));
+            if (found.isPresent()) {
+                header = found.get();
+                headerSeparator = separator;
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void takeRow(String line) {
+        List<String> cells = rowCells(line);
+        OffsetColumns columns = header == null ? columnsWithoutHeader(cells) : header;
+        if (cells.size()
+                <= Math.max(
+                        Math.max(columns.group(), columns.topic()), Math.max(columns.partition(), columns.offset()))) {
+            throw new IllegalArgumentException("it has %d of %d columns".formatted(cells.size(), columns.count()));
+        }
+        if (header != null
+                && (cells.size() > columns.count()
+                        || (headerSeparator.equals(BLANKS) && cells.size() < columns.count()))) {
+            throw new IllegalArgumentException(
+                    "it has %d columns, and the header has %d".formatted(cells.size(), columns.count()));
+        }
+        if (columns.group() >= 0 && !cells.get(columns.group()).equals(group)) {
+            if (cells.get(columns.group()).isEmpty()) {
+                throw new IllegalArgumentException("its group is empty");
+            }
+            otherGroups.add(cells.get(columns.group()));
+            return;
+        }
+        String topic = cells.get(columns.topic());
+        if (!topic.matches("[\\w.-]+")) {
+            throw new IllegalArgumentException("'" + topic + "' is not the name of a topic");
+        }
+        var partition =
+                new TopicPartition(topic, (int) number("partition", cells.get(columns.partition()), Integer.MAX_VALUE));
+        long offset = number("offset", cells.get(columns.offset()), Long.MAX_VALUE);
+        Row earlier = rows.putIfAbsent(partition, new Row(offset, lineNumber));
+        if (earlier != null && earlier.offset() != offset) {
+            throw new IllegalArgumentException(
+                    "line %d gives this partition the offset %d".formatted(earlier.lineNumber(), earlier.offset()));
+        }
+    }
+
+    private List<String> rowCells(String line) {
+        if (header != null && header.count() > OffsetColumns.PLAIN.count()) {
+            return cells(line, headerSeparator);
+        }
+        // Three cells are unambiguous whatever separates them.
+        List<String> mixed = List.of(line.replace("\"", "").strip().split("\\s*[,;\\t]\\s*|\\s+", 0));
+        if (mixed.size() == OffsetColumns.PLAIN.count()) {
+            return mixed;
+        }
+        return separators.stream()
+                .map(separator -> cells(line, separator).stream()
+                        .dropWhile(String::isEmpty)
+                        .toList())
+                .filter(cells -> cells.size() >= OffsetColumns.PLAIN.count())
+                .findFirst()
+                .orElse(mixed);
+    }
+
+    private static OffsetColumns columnsWithoutHeader(List<String> cells) {
+        if (cells.size() <= OffsetColumns.PLAIN.count()) {
+            return OffsetColumns.PLAIN;
+        }
+        List<Boolean> numeric =
+                cells.stream().skip(1).map(NUMERIC.asMatchPredicate()::test).toList();
+        if (numeric.equals(List.of(false, true, true))) {
+            return OffsetColumns.WITH_GROUP;
+        }
+        if (numeric.lastIndexOf(true) >= 2) {
+            throw new IllegalArgumentException("it has " + cells.size()
+                    + " columns, so a header must name the topic, partition and offset columns");
+        }
+        return OffsetColumns.PLAIN;
+    }
+
+    /** Splits at separators outside quotes, and drops empty cells at the end. */
+    private static List<String> cells(String line, String separator) {
+        String outsideQuotes = "(?=(?:[^\"]*+\"[^\"]*+\")*+[^\"]*+$)";
+        String[] parts = separator.equals(BLANKS)
+                ? line.strip().split("\\s+" + outsideQuotes, 0)
+                : line.split(Pattern.quote(separator) + outsideQuotes, 0);
+        List<String> cells = new ArrayList<>();
+        for (String part : parts) {
+            cells.add(part.strip()
+                    .replaceFirst("^\"(.*)\"$", "$1")
+                    .replace("\"\"", "\"")
+                    .strip());
+        }
+        while (!cells.isEmpty() && cells.get(cells.size() - 1).isEmpty()) {
+            cells.remove(cells.size() - 1);
+        }
+        return cells;
+    }
+
+    private static long number(String name, String cell, long max) {
+        Matcher whole = WHOLE.matcher(cell);
+        Matcher grouped = GROUPED.matcher(cell);
+        if (whole.matches() || grouped.matches()) {
+            BigInteger value =
+                    new BigInteger((whole.matches() ? whole : grouped).group(1).replaceAll("\\P{Nd}", ""));
+            if (value.compareTo(BigInteger.valueOf(max)) > 0) {
+                throw new IllegalArgumentException("the " + name + " " + cell + " is larger than " + max);
+            }
+            return value.longValue();
+        }
+        if (name.equals("offset") && cell.matches("[-\u2212]\\d*")) {
+            throw new IllegalArgumentException(
+                    "'" + cell
+                            + "' is not an offset; remove the line to leave the partition as it is, or move it with --to beginning or --to end");
+        }
+        throw new IllegalArgumentException(
+                "the " + name + " '" + cell + "' is not a whole number in plain digits, from 0");
+    }
+
+    private List<OffsetReset> finish() {
+        if (doubt != null) {
+            throw doubt;
+        }
+        if (rows.isEmpty()) {
+            throw otherGroups.isEmpty()
+                    ? CommandFailure.usage("there is no line TOPIC,PARTITION,OFFSET in " + file, FORM)
+                    : CommandFailure.usage(
+                            file + " has no line for group " + group + ", only for "
+                                    + otherGroups.stream().limit(5).collect(Collectors.joining(", ")),
+                            "name that group, or remove the group column to give its offsets to " + group);
+        }
+        return rows.entrySet().stream()
+                .map(row -> OffsetReset.newBuilder()
+                        .setTopic(row.getKey().topic())
+                        .setPartition(row.getKey().partition())
+                        .setOffset(row.getValue().offset())
+                        .build())
+                .toList();
     }
 }

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.profile;
 
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.InputFile;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /** The profiles of this user: a file each, so that two commands never write the same one. Stateless. */
@@ -40,15 +42,32 @@ public final class Profiles {
     }
 
     public Profile get(String name) {
-        try {
-            return new ObjectMapper().readValue(Files.readAllBytes(file(name)), Profile.class);
-        } catch (NoSuchFileException e) {
+        if (!has(name)) {
             throw missing(name);
+        }
+        try {
+            return parse(InputFile.read(file(name)));
         } catch (IOException e) {
             throw CommandFailure.usage(
                     file(name) + " cannot be read as a profile: "
                             + String.valueOf(e.getMessage()).lines().findFirst().orElse(""),
                     "mend it, or varve profile delete " + name);
+        }
+    }
+
+    private static Profile parse(String text) throws IOException {
+        try (JsonParser json = new ObjectMapper().createParser(text.toCharArray())) {
+            Profile profile = json.readValueAs(Profile.class);
+            OptionalInt more =
+                    InputFile.moreJson(text, (int) json.currentLocation().getCharOffset());
+            if (more.isPresent()) {
+                throw new IOException("line " + InputFile.lineAt(text, more.getAsInt())
+                        + " has more JSON after the end of the profile");
+            }
+            if (profile == null) {
+                throw new IOException("it is not a JSON object");
+            }
+            return profile;
         }
     }
 

@@ -11,11 +11,14 @@ import io.varve.proto.v1.ReassignmentListing;
 import io.varve.proto.v1.ReassignmentTarget;
 import io.varve.proto.v1.Share;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Plans in files and on the screen, and moves under way. */
 class PlanFileTest {
@@ -34,6 +37,8 @@ class PlanFileTest {
                             .setPreferredLeaders(1)
                             .setBytes(3 << 20)))
             .build();
+
+    private static final String ENTRY = "{\"topic\":\"orders\",\"partition\":7,\"replicas\":[4,2,3]}";
 
     @TempDir
     private Path directory;
@@ -63,6 +68,49 @@ class PlanFileTest {
         assertThatThrownBy(() -> PlanFile.read(file)).hasMessageContaining("no partitions");
         Files.writeString(file, "{\"partitions\":[{\"topic\":\"orders\",\"partition\":7,\"replicas\":[\"a\"]}]}");
         assertThatThrownBy(() -> PlanFile.read(file)).hasMessageContaining("\"a\"");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "%s\n\nSave this to use as the --reassignment-json-file option during rollback",
+                "Proposed plan\n%s",
+                "%s // {\"old\":1}",
+                "%s\n%<s"
+            })
+    void shouldIgnoreWhatCannotChangeAPlan(String form) throws IOException {
+        Path file = Files.writeString(
+                directory.resolve("plan.json"), form.formatted(plan(ENTRY + "," + ENTRY)), StandardCharsets.UTF_16);
+        assertThat(PlanFile.read(file)).isEqualTo(Moves.of(PLAN));
+    }
+
+    @Test
+    void shouldReadAPlanWithoutMoves() {
+        Path file = directory.resolve("plan.json");
+        PlanFile.write(file, PlanReassignmentsResponse.getDefaultInstance());
+        assertThat(PlanFile.read(file)).isEmpty();
+    }
+
+    @Test
+    void shouldRefuseWhatItWouldMisreadWithItsLine() throws IOException {
+        String other = ENTRY.replace("4,2,3", "1,2,3");
+        assertRefused("Current assignment\n" + plan(other) + "\n\nProposed\n" + plan(ENTRY), 5, "more JSON");
+        assertRefused(plan(ENTRY) + ",\n" + other + "]}", 2, "more JSON");
+        assertRefused(plan(ENTRY + ",\n" + other), 2, "an earlier entry moves it to [4, 2, 3]");
+        assertRefused("{\"partitions\":[" + ENTRY + "],\n\"partitions\":[]}", 2, "a second list");
+        assertRefused(plan("\n" + ENTRY.replace("}", ",\"partition\":8}")), 2, "two values, 7 and 8");
+        assertRefused(plan(ENTRY.replace("4,2", "4.2")), 1, "[4.2,3]");
+    }
+
+    private void assertRefused(String text, int line, String problem) throws IOException {
+        Path file = Files.writeString(directory.resolve("plan.json"), text);
+        assertThatThrownBy(() -> PlanFile.read(file))
+                .hasMessageStartingWith("line " + line + " of ")
+                .hasMessageContaining(problem);
+    }
+
+    private static String plan(String entries) {
+        return "{\"version\":1,\"partitions\":[" + entries + "]}";
     }
 
     @Test

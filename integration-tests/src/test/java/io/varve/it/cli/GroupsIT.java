@@ -69,6 +69,12 @@ class GroupsIT {
         varve.ok("group", "reset-offsets", "billing", "--to", "file:" + file, "--execute");
         assertThat(text("consume", "orders", "-g", "billing").lines()).containsExactly("c");
 
+        String hint =
+                varve.run("group", "reset-offsets", "new", "--to", "end").err().strip();
+        varve.ok((hint.substring(hint.indexOf("group reset-offsets")).replace("TOPIC", "orders") + " --execute")
+                .split(" ", -1));
+        assertThat(text("group", "lag", "new")).contains("orders", "TOTAL LAG 0");
+
         varve.ok("group", "delete", "billing", "-y");
         assertThat(text("group", "list")).contains("shipping").doesNotContain("billing");
     }

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.OptionalInt;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads a small text file that a person names, in the encodings that editors, shells and spreadsheets save. Stateless. */
+public final class InputFile {
+    private static final int MAX_BYTES = 256 << 20;
+    private static final Pattern COMMENT_OR_JSON = Pattern.compile("(#|//).*|(?s:/\\*.*?\\*/)|(?<json>\\{|\"\\s*:)");
+
+    private InputFile() {}
+
+    /** Returns the text with {@code \n} as its line end and without byte-order marks. The file may be a pipe. */
+    public static String read(Path file) {
+        byte[] bytes = bytes(file);
+        String start = new String(bytes, 0, Math.min(bytes.length, 4), StandardCharsets.ISO_8859_1);
+        if (start.equals("PK\3\4") || start.startsWith("\u00d0\u00cf") || start.startsWith("\u001f\u008b")) {
+            throw CommandFailure.usage(
+                    file + " is a workbook or an archive, not a text file", "export or unpack it as text first");
+        }
+        String text;
+        try {
+            text = charset(start).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+        } catch (CharacterCodingException e) {
+            text = new String(bytes, Charset.forName("windows-1252"));
+        }
+        // Concatenated files have a mark each, and DOS tools end a file with Ctrl-Z.
+        return text.replaceAll("[\ufeff\u001a]", "").replaceAll("\\r\\n?", "\n");
+    }
+
+    private static Charset charset(String start) {
+        if (start.equals("\u00ff\u00fe\0\0") || start.equals("\0\0\u00fe\u00ff")) {
+            return Charset.forName("UTF-32");
+        }
+        if (start.startsWith("\u00ff\u00fe") || start.startsWith("\u00fe\u00ff")) {
+            return StandardCharsets.UTF_16;
+        }
+        return switch (start.indexOf(0)) {
+            case 0 -> StandardCharsets.UTF_16BE;
+            case 1 -> StandardCharsets.UTF_16LE;
+            default -> StandardCharsets.UTF_8;
+        };
+    }
+
+    private static byte[] bytes(Path file) {
+        if (Files.isDirectory(file)) {
+            throw CommandFailure.usage(file + " is a directory", "name a file");
+        }
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+            if (bytes.length > MAX_BYTES) {
+                throw CommandFailure.usage(
+                        file + " is larger than " + Units.humanBytes(MAX_BYTES), "check the file's name");
+            }
+            return bytes;
+        } catch (NoSuchFileException e) {
+            throw CommandFailure.usage(
+                    "there is no file " + file,
+                    "the current directory is " + Path.of("").toAbsolutePath());
+        } catch (IOException e) {
+            String why = e instanceof AccessDeniedException ? "permission denied" : String.valueOf(e.getMessage());
+            throw CommandFailure.usage("cannot read " + file + ": " + why, "");
+        }
+    }
+
+    /**
+     * Finds JSON that follows a complete document. Comments and prose do not count, since they cannot change its meaning.
+     *
+     * @param end the index after the document's last character
+     * @return the index in the text; empty if there is no more JSON
+     */
+    public static OptionalInt moreJson(String text, int end) {
+        Matcher found = COMMENT_OR_JSON.matcher(text).region(end, text.length());
+        while (found.find()) {
+            if (found.group("json") != null) {
+                return OptionalInt.of(found.start());
+            }
+        }
+        return OptionalInt.empty();
+    }
+
+    /** The number, from 1, of the line that contains this index. */
+    public static long lineAt(String text, int index) {
+        return 1 + text.chars().limit(index).filter(c -> c == '\n').count();
+    }
+}
