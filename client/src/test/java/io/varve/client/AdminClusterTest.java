@@ -44,6 +44,14 @@ class AdminClusterTest {
     }
 
     @Test
+    void shouldNotRetryAnUnknownTopicUntilTheRequestTimeout() {
+        assertThatThrownBy(() -> admin.explainTopic("none").join())
+                .cause()
+                .hasMessageContaining("no topic none")
+                .hasMessageNotContaining("gave up");
+    }
+
+    @Test
     void shouldTellWhetherAllIsWellAndWhatIsWrong() {
         assertThat(admin.describeHealth().join().isHealthy()).isTrue();
         node.cluster.elect("t", 1, 0);

@@ -2,6 +2,7 @@
 package io.varve.client.internal;
 
 import io.grpc.MethodDescriptor;
+import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
 import java.util.HashSet;
@@ -16,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One question to whichever node answers it, until the request timeout. A node that refuses is followed by the next one at
  * once, and by a pause when all have refused. If asking twice does no harm, a node that does not answer soon is not waited
- * for: the next one is asked beside it, and the first answer counts. <i>Thread-safe.</i>
+ * for: the next one is asked beside it, and the first answer counts. An unknown topic is retried only for
+ * {@link Cluster#UNKNOWN_TOPIC_GRACE}. <i>Thread-safe.</i>
  */
 final class Inquiry<Q, R> {
     private static final long PATIENCE_NANOS = 250_000_000;
@@ -40,6 +42,8 @@ final class Inquiry<Q, R> {
     private @Nullable ErrorDetails said;
     private int rounds = 1;
     private boolean paused;
+    private boolean graceBegan;
+    private boolean graceOver;
 
     /** @param repeatable whether asking again does no harm if the question was answered but the answer was lost */
     Inquiry(
@@ -137,11 +141,30 @@ final class Inquiry<Q, R> {
                 // That time ran out in the last attempt says less than why the one before it failed.
                 failures.put(address, error);
             }
+            if (again && error.code() == ErrorCode.NOT_FOUND) {
+                again = !graceOver;
+                if (!graceBegan) {
+                    graceBegan = true;
+                    timer.after(Cluster.UNKNOWN_TOPIC_GRACE.toNanos(), this::endGrace);
+                }
+            }
+            if (!again && contactLost && said != null) {
+                // The lost connection decides the outcome, but the earlier refusal explains more.
+                error = error.withMessage(said.message() + "; then " + error.message());
+            }
         }
         if (!again) {
             future.completeExceptionally(Exceptions.of(error));
         } else {
             next();
+        }
+    }
+
+    /** A new topic is known everywhere by now. A change that is still in flight must be waited for, since it may succeed. */
+    private synchronized void endGrace() {
+        graceOver = true;
+        if (said != null && said.code() == ErrorCode.NOT_FOUND && (repeatable || pending.isEmpty())) {
+            future.completeExceptionally(Exceptions.of(said));
         }
     }
 

@@ -3,6 +3,7 @@ package io.varve.client.fake;
 
 import io.grpc.stub.StreamObserver;
 import io.varve.client.fake.FakeCluster.FakeTopic;
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ClusterServiceGrpc;
 import io.varve.proto.v1.DescribeClusterRequest;
 import io.varve.proto.v1.DescribeClusterResponse;
@@ -16,6 +17,8 @@ import io.varve.proto.v1.ElectionResult;
 import io.varve.proto.v1.ElectionType;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.ExplainRequest;
+import io.varve.proto.v1.ExplainResponse;
 import io.varve.proto.v1.ListNodesRequest;
 import io.varve.proto.v1.ListNodesResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
@@ -170,6 +173,16 @@ final class FakeOperations extends ClusterServiceGrpc.ClusterServiceImplBase {
             }
         }
         reply(answer, response.build());
+    }
+
+    /** Refuses an unknown topic for the whole call, as a node does. */
+    @Override
+    public void explain(ExplainRequest request, StreamObserver<ExplainResponse> answer) {
+        if (node.topic(request.getTopic()) == null) {
+            answer.onError(ErrorReasons.toStatus(unknown(request.getTopic())));
+        } else {
+            reply(answer, ExplainResponse.getDefaultInstance());
+        }
     }
 
     private List<PartitionListing> partitions() {
