@@ -10,6 +10,7 @@ import io.varve.cli.ItemFailures;
 import io.varve.cli.reassign.Moves;
 import io.varve.cli.reassign.ThrottleOption;
 import io.varve.client.VarveClient;
+import io.varve.client.VarveException;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.NodeDuty;
 import io.varve.proto.v1.NodeListing;
@@ -21,6 +22,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -28,6 +30,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "remove",
+        footer = "With TLS between nodes, revoke the node's certificate afterwards: varve cert revoke SERIAL.",
         description = {
             "Take a node out for good: move what it holds to the others, and forget it when it was stopped.",
             "May be run again after it was interrupted, and goes on.",
@@ -69,7 +72,7 @@ final class BrokerRemove implements Callable<Integer> {
                         ExitStatus.CONFLICT,
                         "INVALID_REQUEST",
                         "node " + id + " has a vote in the metadata quorum",
-                        "take it away first: varve quorum remove " + id);
+                        RemovalAdvice.forVoter(id, nodes.nodes()));
             }
             plan(client); // nothing is done if not everything can leave
             int held = before.map(NodeListing::getReplicas).orElse(0);
@@ -78,13 +81,17 @@ final class BrokerRemove implements Callable<Integer> {
                 console.println("nothing was done");
                 return ExitStatus.OK.code();
             }
+            Optional<String> revocation = revocation(client);
             nodes.setDuty(id, NodeDuty.NODE_DUTY_LEAVE);
-            empty(client, nodes);
+            int moved = empty(client, nodes);
+            if (moved != ExitStatus.OK.code()) {
+                return moved;
+            }
             nodes.await(
                     "node " + id + " to be stopped: it holds nothing any more",
                     id,
                     node -> node.isEmpty() || node.get().getStatus() == NodeStatus.NODE_STATUS_FENCED,
-                    "stop it, then say the same again");
+                    "stop it, then run again: varve broker remove " + id);
             if (nodes.node(id).isPresent()) {
                 connection.ask(
                         console,
@@ -94,19 +101,42 @@ final class BrokerRemove implements Callable<Integer> {
                                 .join());
             }
             console.println("node " + id + " is gone");
+            revocation.ifPresent(advice -> console.err().println("note: " + advice));
             return ExitStatus.OK.code();
         }
     }
 
     /** Again as long as topics that are made meanwhile, or moves to it that were under way, leave something there. */
-    private void empty(VarveClient client, NodeWatch nodes) {
+    private int empty(VarveClient client, NodeWatch nodes) {
         Moves moves = new Moves(console, connection, client);
         while (nodes.node(id).map(NodeListing::getReplicas).orElse(0) > 0) {
             List<PartitionReassignment> wanted = Moves.of(plan(client));
             ItemFailures failures = new ItemFailures();
             moves.begin(wanted, throttle.bytesPerSecond(), failures);
-            failures.finish(false, console);
+            int code = failures.finish(false, console);
+            if (code != ExitStatus.OK.code()) {
+                return code;
+            }
             moves.awaitEndFor(id);
+        }
+        return ExitStatus.OK.code();
+    }
+
+    /** Asked while the node may still run, because only it knows its certificate. */
+    private Optional<String> revocation(VarveClient client) {
+        try {
+            return RemovalAdvice.forCertificate(
+                    id,
+                    connection
+                            .ask(
+                                    console,
+                                    () -> AdminMessages.of(client)
+                                            .securityMessages()
+                                            .certificates()
+                                            .join())
+                            .getNodesList());
+        } catch (CompletionException | VarveException e) {
+            return Optional.of("with TLS between nodes, " + RemovalAdvice.forUnknownCertificate(id));
         }
     }
 
