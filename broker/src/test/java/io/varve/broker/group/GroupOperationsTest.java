@@ -124,6 +124,7 @@ class GroupOperationsTest {
     @Test
     void shouldGiveANewGroupItsFirstOffsets() {
         node.image.topic("remote").partition("remote", 2, List.of(2), List.of(2));
+        node.topics("later"); // A command makes the coordinator read the image.
         node.peers.script(2, forwarded -> {
             var response = ForwardListOffsetsResponse.newBuilder();
             ((ForwardListOffsetsRequest) forwarded)
