@@ -60,7 +60,7 @@ final class AclInput {
     AccessRule acl(boolean allows, String who, String operation, String thing, String host, boolean isLiteral) {
         AccessRule acl = corrected(allows, who, operation, thing, host, isLiteral);
         problem(acl).ifPresent(cause -> {
-            throw CommandFailure.usage("the ACL \"" + RuleText.of(acl) + "\" can never match: " + cause, hint(acl));
+            throw CommandFailure.usage("that ACL for \"" + thing + "\" can never match: " + cause, hint(acl));
         });
         String name = RuleText.who(acl.getPrincipal());
         if (!allows
