@@ -2,6 +2,7 @@
 package io.varve.replication;
 
 import io.varve.replication.replica.Replica;
+import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
 import java.util.concurrent.CompletableFuture;
 
@@ -54,7 +55,13 @@ final class LogUpkeep {
 
             @Override
             public void refused(RejectReason reason, String sentence) {
-                start.completeExceptionally(new IllegalStateException(sentence));
+                if (replica.role() != Role.LEADING) { // It was deleted or deposed meanwhile, which is no failure.
+                    start.complete(log.logStartOffset());
+                } else if (reason == RejectReason.DISK_FULL) {
+                    start.completeExceptionally(new LogException(LogException.Kind.DISK_FULL, sentence));
+                } else {
+                    start.completeExceptionally(new IllegalStateException(sentence));
+                }
             }
         });
         touch.run();
