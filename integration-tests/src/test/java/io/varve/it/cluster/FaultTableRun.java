@@ -258,9 +258,9 @@ public final class FaultTableRun {
 
     /** The restart stands for the connections that a container loses with its network. */
     private void loseName() throws IOException {
-        kill(3);
+        nodes.kill(3);
         network.removeName(3);
-        start(3);
+        nodes.launch(3);
     }
 
     private void fillDisk() throws IOException {
