@@ -15,7 +15,7 @@ final class ForeignCommands {
 
     @Command(
             name = "node",
-            description = "Run a node: format, run, settings.",
+            description = "Run a node: format, run, settings, recover-quorum.",
             footer = "varve node --help shows more.")
     static final class Node implements Callable<Integer> {
         @Parameters(hidden = true)

@@ -12,13 +12,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Entry point of the node process: {@code format}, {@code run} and {@code settings}. */
+/** Entry point of the node process: {@code format}, {@code run}, {@code settings} and {@code recover-quorum}. */
 @Command(
         name = "varve node",
         description = "Runs a Varve node.",
         mixinStandardHelpOptions = true,
-        synopsisSubcommandLabel = "(format | run | settings)",
-        subcommands = {FormatCommand.class, RunCommand.class, SettingsCommand.class})
+        synopsisSubcommandLabel = "(format | run | settings | recover-quorum)",
+        subcommands = {FormatCommand.class, RunCommand.class, SettingsCommand.class, RecoverQuorumCommand.class})
 public final class NodeMain implements Runnable {
 
     @CommandLine.Spec

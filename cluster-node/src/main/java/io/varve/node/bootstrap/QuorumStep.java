@@ -4,6 +4,7 @@ package io.varve.node.bootstrap;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.QuorumListener;
 import io.varve.metadata.VoterSet;
+import io.varve.metadata.machine.Generations;
 import io.varve.metadata.ratis.RaftDirectory;
 import io.varve.metadata.ratis.RaftFormat;
 import io.varve.metadata.ratis.RaftIdentity;
@@ -337,6 +338,7 @@ final class QuorumStep implements NodeStep {
     /** Now and then: what voters learn from their log, others are told. */
     private void look(VoterPoll poll) {
         if (quorum != null) {
+            poll.ask(this::leaveIfRecovered);
             return;
         }
         poll.ask(voters -> {
@@ -354,6 +356,19 @@ final class QuorumStep implements NodeStep {
                             + self);
         } else {
             health.clear(VOTE);
+        }
+    }
+
+    /** P50: voters that missed a forced recovery can form their old quorum again, until they reach a node of the new one. */
+    private void leaveIfRecovered(VoterSet voters) {
+        if (Generations.of(voters.index()) > Generations.of(known().decided().index())) {
+            inTurn(() -> {
+                Optional<RatisQuorum> voter = Optional.ofNullable(own).flatMap(OwnVoter::quorum);
+                if (known().learn(voters) && voter.isPresent()) {
+                    leave(voter.get());
+                    keep(voters);
+                }
+            });
         }
     }
 

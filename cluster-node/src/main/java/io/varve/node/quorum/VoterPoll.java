@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * How a node without a vote hears who votes: it asks one node after the other. <i>Confined to one thread.</i>
+ * Asks one node after the other who votes. <i>Confined to one thread.</i>
  */
 public final class VoterPoll {
 

@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -239,6 +240,48 @@ class ChangingVotersTest {
         create("together");
         assertThat(NodeFormat.votes(config(3))).isFalse();
         assertThat(NodeFormat.votes(config(4))).isTrue();
+    }
+
+    /** The old voters start first, so they form their quorum again before they hear of the new one. */
+    @Test
+    void shouldRecoverFromAVoterThatWasBehindAndDisbandTheOldQuorum() throws Exception {
+        stop(1);
+        create("missed");
+        List<String> report = new ArrayList<>();
+        assertThatThrownBy(() -> QuorumRecovery.run(config(1), report::add, false, () -> true))
+                .hasMessageContainingAll("these are running", "node 2 at", "node 3 at", "node 4 at");
+        for (int id : List.of(4, 3, 2)) {
+            stop(id);
+        }
+        assertThat(QuorumRecovery.run(config(1), report::add, false, () -> false))
+                .isFalse();
+        assertThat(QuorumRecovery.run(config(1), report::add, false, () -> true))
+                .isTrue();
+        assertThat(report.get(0)).contains("voters      1, 2, 3", "topics      1, with 1 partitions");
+
+        List<TestNode> old = TestNode.startFormatted(List.of(config(2), config(3)));
+        nodes.put(2, old.get(0));
+        nodes.put(3, old.get(1));
+        start(1);
+
+        await().atMost(LIMIT).until(() -> !NodeFormat.votes(config(2)) && !NodeFormat.votes(config(3)));
+        for (int id : List.of(2, 3)) { // Their registrations were with the old quorum, so their processes would exit.
+            stop(id);
+            start(id);
+            change(0, id);
+        }
+        create("after-the-recovery");
+        awaitVoters(1, 2, 3);
+        assertThat(nodes.lastEntry()
+                        .getValue()
+                        .metadata()
+                        .getMetadata(GetMetadataRequest.newBuilder()
+                                .setAllTopics(true)
+                                .build())
+                        .getMetadata()
+                        .getTopicsList())
+                .extracting(topic -> topic.getName())
+                .containsExactlyInAnyOrder("first", "after-the-recovery");
     }
 
     private static void wipe(NodeConfig config) throws IOException {

@@ -16,7 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 
-/** Partitions that come into being: leader epoch 1, partition epoch 0, everybody who is there in sync. */
+/** Partitions that come into being: leader epoch 1 and partition epoch 0 above the generation's base, and every ready replica in sync. */
 final class NewPartitions {
 
     private NewPartitions() {}
@@ -95,6 +95,9 @@ final class NewPartitions {
     }
 
     static void emit(Draft draft, TopicImage topic, int minIsr, int first, List<List<Integer>> assignments) {
+        // A new topic has a new id, so no node has a log of it. A stale log must be cut whatever its high watermark is
+        // (P13).
+        int base = first == 0 ? 0 : Generations.epochBase(draft.image());
         for (int i = 0; i < assignments.size(); i++) {
             var replicas = assignments.get(i);
             var directories = replicas.stream()
@@ -107,11 +110,11 @@ final class NewPartitions {
                             first + i,
                             new Assignment(replicas, directories),
                             new InSync(isr, List.of(), List.of()),
-                            new Leadership(isr.get(0), 1),
-                            0,
+                            new Leadership(isr.get(0), base + 1),
+                            base,
                             minIsr,
                             topic.durability(),
-                            0));
+                            base));
         }
     }
 }

@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.apache.ratis.util.MD5FileUtil;
 import org.slf4j.Logger;
@@ -35,11 +37,16 @@ final class LogTailCheck {
         this.maxEntryLength = maxEntryLength;
     }
 
-    /** @throws RaftStartException if this log must not be used */
-    void run() throws IOException {
+    /**
+     * Returns the newest good snapshot, if there is one.
+     *
+     * @throws RaftStartException if this log must not be used
+     */
+    Optional<Path> run() throws IOException {
         MetaSnapshots.tidy(directory.snapshots());
         var bad = new ArrayList<Path>();
-        long snapshotIndex = newestSnapshot(bad);
+        var snapshot = newestSnapshot(bad);
+        long snapshotIndex = snapshot.map(LogTailCheck::indexOf).orElse(NONE);
         var segments = withoutPurged(LogSegmentFile.in(directory.current()), snapshotIndex);
         if (segments.isEmpty() && snapshotIndex == NONE && !directory.firstStart()) {
             throw damaged(directory.current() + " holds no log, and there is no good snapshot");
@@ -71,6 +78,7 @@ final class LogTailCheck {
             Files.move(file, file.resolveSibling(file.getFileName() + ".corrupt"));
         }
         settle(next <= snapshotIndex);
+        return snapshot;
     }
 
     /**
@@ -145,7 +153,9 @@ final class LogTailCheck {
      */
     private boolean wasFlushed(SegmentScan scan) {
         var behind = scan.behindDamage();
-        boolean sole = directory.format().voters().size() <= 1;
+        // A voter that joined later was formatted without any voters.
+        boolean sole = directory.format().voters().size() <= 1
+                && directory.voters().voters().size() <= 1;
         return behind.lastIndex() >= scan.nextIndex() + RatisProperties.UNFLUSHED_ENTRIES_MAX
                 || (sole && behind.commitIndex() >= scan.nextIndex());
     }
@@ -167,22 +177,22 @@ final class LogTailCheck {
         RaftFiles.forceDirectory(directory.current());
     }
 
-    /** The index of the newest good snapshot; the bad ones are to be put aside, so that it is used. */
-    private long newestSnapshot(List<Path> bad) throws IOException {
-        long newest = NONE;
+    /** The newest good snapshot; the bad ones are to be put aside, so that it is used. */
+    private Optional<Path> newestSnapshot(List<Path> bad) throws IOException {
+        var good = new ArrayList<Path>();
         if (!Files.isDirectory(directory.snapshots())) {
-            return newest;
+            return Optional.empty();
         }
         try (var entries = Files.list(directory.snapshots())) {
             for (var file : entries.filter(f -> indexOf(f) != NONE).toList()) {
                 if (isGood(file)) {
-                    newest = Math.max(newest, indexOf(file));
+                    good.add(file);
                 } else {
                     bad.add(file);
                 }
             }
         }
-        return newest;
+        return good.stream().max(Comparator.comparingLong(LogTailCheck::indexOf));
     }
 
     private static long indexOf(Path snapshot) {

@@ -36,6 +36,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * voters              who votes, as far as this voter has applied it, and where they are
  * standings           which disk each of the other voters had when it was first heard of, and its last life
  * rebuilding          while what others decided is put in place of what this voter has forgotten
+ * recovery/           while {@link RaftRecovery} moves its files into place; before-recovery/ is the log that it replaced
  * CLUSTER-ID/         what Ratis keeps: current/ (log, term and vote), sm/ (snapshots); and {@code applied}: up to
  *                     where its log was certainly flushed
  * </pre>
@@ -138,6 +139,7 @@ public final class RaftDirectory implements Closeable {
         if (!present.get().identity().equals(identity)) {
             throw foreign(directory, present.get().identity(), identity);
         }
+        RaftRecovery.requireFinished(directory);
         checkGroups(directory, identity);
         if (Files.exists(directory.resolve(EVER_STARTED)) && !Files.isDirectory(group(directory, identity))) {
             throw new RaftStartException(
@@ -155,12 +157,16 @@ public final class RaftDirectory implements Closeable {
         }
         var lock = lock(directory);
         try {
-            return new RaftDirectory(
-                    directory, present.get(), VoterFile.read(directory), Standings.open(directory), lock);
+            return underLock(directory, present.get(), lock);
         } catch (IOException | RuntimeException e) {
             lock.close();
             throw e;
         }
+    }
+
+    /** Opens a directory without any check, for a caller that holds its lock. */
+    static RaftDirectory underLock(Path directory, RaftFormat format, FileChannel lock) throws IOException {
+        return new RaftDirectory(directory, format, VoterFile.read(directory), Standings.open(directory), lock);
     }
 
     private static void checkGroups(Path directory, RaftIdentity identity) throws IOException {

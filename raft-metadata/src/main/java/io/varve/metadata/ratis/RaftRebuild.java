@@ -20,7 +20,7 @@ import org.apache.ratis.util.MD5FileUtil;
  */
 final class RaftRebuild {
 
-    private static final String UNFINISHED = "rebuilding";
+    static final String UNFINISHED = "rebuilding";
     private static final String BEGUN = "begun";
     private static final String META = "raft-meta";
     private static final String CONFIGURATION = "raft-meta.conf";

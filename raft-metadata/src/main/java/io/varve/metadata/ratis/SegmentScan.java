@@ -5,7 +5,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
@@ -40,6 +43,10 @@ final class SegmentScan {
     }
 
     SegmentScan(byte[] bytes, long firstIndex, int maxEntryLength) {
+        this(bytes, firstIndex, maxEntryLength, entry -> {});
+    }
+
+    private SegmentScan(byte[] bytes, long firstIndex, int maxEntryLength, Consumer<LogEntryProto> onEntry) {
         this.bytes = bytes;
         this.nextIndex = firstIndex;
         this.maxEntryLength = maxEntryLength;
@@ -47,11 +54,19 @@ final class SegmentScan {
             damage = "its header is damaged";
             position = 0;
         } else {
-            run();
+            run(onEntry);
         }
     }
 
-    private void run() {
+    /** The entries of a segment up to the first damage, without those beyond the end that its name gives. */
+    static List<LogEntryProto> entries(LogSegmentFile segment, int maxEntryLength) throws IOException {
+        var entries = new ArrayList<LogEntryProto>();
+        var unused = new SegmentScan(Files.readAllBytes(segment.file()), segment.first(), maxEntryLength, entries::add);
+        entries.removeIf(entry -> !segment.isOpen() && entry.getIndex() > segment.last());
+        return entries;
+    }
+
+    private void run(Consumer<LogEntryProto> onEntry) {
         while (position < bytes.length && bytes[position] != 0) {
             int end = entryEnd(position);
             var entry = end < 0 ? null : entryAt(position, end);
@@ -63,6 +78,7 @@ final class SegmentScan {
                 damage = "entry " + entry.getIndex() + " stands where " + nextIndex + " must";
                 return;
             }
+            onEntry.accept(entry);
             nextIndex++;
             position = end;
         }

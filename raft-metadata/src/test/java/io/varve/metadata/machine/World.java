@@ -40,6 +40,15 @@ public final class World {
     private long index;
     long term = 1;
 
+    /** Continues from this image. */
+    static World from(MetadataImage image) {
+        World world = new World();
+        world.image = image;
+        world.index = image.index();
+        world.term = image.term();
+        return world;
+    }
+
     public static UUID uuid(String text) {
         return UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8));
     }
