@@ -62,6 +62,11 @@ public final class AccessKept extends Invariant {
         before = now;
     }
 
+    @Override
+    void rolledBack(MetadataImage survivor) {
+        before = survivor.security();
+    }
+
     private void require(boolean holds, String otherwise, SecurityImage now) {
         if (!holds) {
             fail(null, otherwise + ": " + now);

@@ -290,6 +290,13 @@ public final class Checker implements WorldEvents, ClientEvents {
         }
     }
 
+    /** The quorum is about to be re-formed from this image, which may be older than the last committed one (P50). */
+    public void recovering(MetadataImage survivor) {
+        evidence.partitions().forEach(partition -> partition.rollBackTo(survivor));
+        invariants.forEach(invariant -> invariant.rolledBack(survivor));
+        evidence.partitions().stream().filter(partition -> partition.deleted).forEach(groups::cut);
+    }
+
     private void changed(PartitionTruth partition, PartitionImage p, MetadataImage now) {
         partition.imageChanged(p);
         if (p.lastUncleanEpoch() > partition.uncleanEpoch()) {
@@ -303,6 +310,7 @@ public final class Checker implements WorldEvents, ClientEvents {
             for (Invariant i : invariants) {
                 i.forgiven(partition);
             }
+            groups.cut(partition);
         }
         for (ReplicaMirror replica : partition.replicas.values()) {
             replica.leftAfterLoss |= !partition.isMember(replica.node);

@@ -12,12 +12,13 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Leader and partition epochs never fall, in a process or in the metadata, nor do broker epochs; an epoch chain
+ * Leader and partition epochs never fall, in a process or in the metadata, nor do broker epochs and producer ids; an epoch chain
  * rises strictly in epochs and never falls in offsets.
  */
 final class EpochsNeverFall extends Invariant {
     private final Map<Integer, Long> brokerEpochs = new TreeMap<>();
     private final Map<LogId, PartitionImage> images = new HashMap<>();
+    private long nextProducerId;
 
     EpochsNeverFall(Evidence evidence) {
         super("I8", evidence);
@@ -51,6 +52,10 @@ final class EpochsNeverFall extends Invariant {
 
     @Override
     void committed(MetadataImage now) {
+        if (now.nextProducerId() < nextProducerId) {
+            fail(null, "the next producer id fell from " + nextProducerId + " to " + now.nextProducerId());
+        }
+        nextProducerId = now.nextProducerId();
         now.brokers().forEach((id, broker) -> {
             Long before = brokerEpochs.put(id, broker.epoch());
             if (before != null && broker.epoch() < before) {

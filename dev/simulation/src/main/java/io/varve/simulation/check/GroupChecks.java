@@ -10,11 +10,15 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /** Has every invariant hear of groups. */
 final class GroupChecks implements GroupEvents {
     private final Evidence evidence;
     private final List<Invariant> invariants;
+    private final Map<String, PartitionTruth> homes = new TreeMap<>(); // by group
 
     GroupChecks(Evidence evidence, List<Invariant> invariants) {
         this.evidence = evidence;
@@ -28,9 +32,26 @@ final class GroupChecks implements GroupEvents {
                     evidence.groups.records(partition.committed.at(i).batchId());
             if (!records.isEmpty()) {
                 records.forEach(evidence.groups::committed);
+                records.forEach(record -> homes.put(record.group(), partition));
                 invariants.forEach(invariant -> invariant.grouped(partition, records));
             }
         }
+    }
+
+    /** Records of this partition may have been given up, or the partition itself. Its groups are what the remaining records say. */
+    void cut(PartitionTruth partition) {
+        homes.forEach((group, home) -> {
+            if (home == partition && (partition.deleted || partition.wasForgiven())) {
+                List<GroupRecord> remaining = IntStream.range(0, partition.deleted ? 0 : partition.committed.size())
+                        .mapToObj(i -> evidence.groups.records(
+                                partition.committed.at(i).batchId()))
+                        .flatMap(List::stream)
+                        .filter(record -> record.group().equals(group))
+                        .toList();
+                evidence.groups.cut(group, remaining);
+                invariants.forEach(invariant -> invariant.groupCut(group, remaining));
+            }
+        });
     }
 
     @Override

@@ -23,6 +23,9 @@ final class GroupTruth {
         final List<String> topics;
         final Set<LogId> reads = new TreeSet<>();
 
+        /** Whether it may still act on an assignment whose record was given up. */
+        boolean isAhead;
+
         Program(List<String> topics) {
             this.topics = List.copyOf(topics);
         }
@@ -63,6 +66,12 @@ final class GroupTruth {
                 group.put(member.member(), member);
             }
         }
+    }
+
+    void cut(String group, List<GroupRecord> remaining) {
+        members.remove(group);
+        remaining.forEach(this::committed);
+        programs(group).values().forEach(program -> program.isAhead = true);
     }
 
     /** By member id. */

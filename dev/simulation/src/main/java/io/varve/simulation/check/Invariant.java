@@ -53,6 +53,12 @@ abstract class Invariant {
     /** After all {@link #changed} of the same entry. */
     void committed(MetadataImage now) {}
 
+    /** A forced recovery forgets the entries after this image. */
+    void rolledBack(MetadataImage survivor) {}
+
+    /** Only these records of the group remain committed. */
+    void groupCut(String group, List<GroupRecord> remaining) {}
+
     void applied(int node, MetadataImage image) {}
 
     /** A replica begins to lead an epoch. */

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
+import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +69,12 @@ final class PartitionTruth {
 
     /** The newest unclean election, 0 for none. */
     private int uncleanEpoch;
+
+    /** Whether the quorum was re-formed, and the partition has had no leader since. */
+    private boolean isRecovering;
+
+    /** Whether a recovery forgot its creation. A later partition with the same number owes its records nothing. */
+    private boolean isForgotten;
 
     PartitionTruth(LogId id) {
         this.id = id;
@@ -149,6 +157,12 @@ final class PartitionTruth {
     }
 
     void imageChanged(PartitionImage now) {
+        if (deleted && isRecovering && image != null) { // All replicas left, and new ones arrive.
+            int lastEpoch = image.partitionEpoch();
+            image.replicas().forEach(node -> departedAt.put(node, lastEpoch + 1));
+            image = null;
+            deleted = false;
+        }
         if (image != null) {
             image.replicas().stream()
                     .filter(node -> !now.replicas().contains(node))
@@ -165,6 +179,18 @@ final class PartitionTruth {
         image = now;
         if (now.lastUncleanEpoch() <= uncleanEpoch) { // else the election is judged first, by what was promised before
             promise(now);
+        }
+    }
+
+    /**
+     * A forced recovery of the quorum forgets the entries after this image: a partition that they created is gone, and one that they deleted is back. The
+     * next election may give up every record that no replica has any more.
+     */
+    void rollBackTo(MetadataImage survivor) {
+        isRecovering = !deleted || survivor.topic(id.topicId()).isPresent();
+        if (survivor.partition(id.topicId(), id.partition()).isEmpty()) {
+            deleted = true;
+            isForgotten = true;
         }
     }
 
@@ -191,11 +217,28 @@ final class PartitionTruth {
     @Nullable
     String uncleanElection(int epoch, MirrorLog chosen) {
         uncleanEpoch = epoch;
+        if (isRecovering) {
+            exemptFrom = isForgotten ? 0 : firstLostOffset();
+            isRecovering = false;
+            isForgotten = false;
+            lost.clear();
+        }
         String wrong = givenUp(chosen);
         if (image != null) {
             promise(image);
         }
         return wrong;
+    }
+
+    /** The first committed offset that no replica has. */
+    private long firstLostOffset() {
+        return Objects.requireNonNull(image).replicas().stream()
+                .map(this::replica)
+                .map(replica -> replica.awaitsRecovery ? replica.before : replica.log)
+                .map(log -> log.commonWith(committed))
+                .mapToLong(same -> same < committed.size() ? committed.baseAt(same) : NEVER)
+                .max()
+                .orElse(0);
     }
 
     private @Nullable String givenUp(MirrorLog chosen) {

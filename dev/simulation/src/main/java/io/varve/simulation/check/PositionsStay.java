@@ -74,6 +74,20 @@ final class PositionsStay extends Invariant {
         }
     }
 
+    @Override
+    void groupCut(String group, List<GroupRecord> remaining) {
+        histories.forEach((place, history) -> {
+            if (place.group().equals(group)) {
+                int kept = (int) remaining.stream()
+                        .filter(record -> record instanceof GroupRecord.Position position
+                                && place.equals(new Place(group, position.topic(), position.partition())))
+                        .count();
+                history.all.subList(kept, history.all.size()).clear();
+                history.answered.replaceAll((epoch, needed) -> Math.min(needed, kept));
+            }
+        });
+    }
+
     private void check(PartitionTruth partition, GroupRecord.Stored before, GroupRecord.Position position) {
         GroupRecord.Stored now = position.stored();
         if (now == null) {

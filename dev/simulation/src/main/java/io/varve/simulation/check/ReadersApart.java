@@ -13,6 +13,7 @@ final class ReadersApart extends Invariant {
     void taken(String group, String member, LogId partition) {
         evidence.groups.programs(group).forEach((other, program) -> {
             if (!other.equals(member)
+                    && !program.isAhead
                     && program.reads.contains(partition)
                     && evidence.groups.members(group).containsKey(other)) {
                 fail(

@@ -68,9 +68,36 @@ final class Electorate {
         return decided.contains(voter.name());
     }
 
-    /** Whether no disk with a vote is lost. */
-    boolean isWhole() {
-        return counting().size() == decided.voters().size();
+    /** Whether no disk with a vote is lost, and a majority remains without one. */
+    private boolean canSpareOne() {
+        return counting().size() == decided.voters().size()
+                && isMajority(decided.voters().size() - 1);
+    }
+
+    /** Whether all other voters have all commits, so that nothing is lost with this node's disk. */
+    boolean outlives(int node, int commits) {
+        Voter voter = on(node);
+        return voter != null
+                && canSpareOne()
+                && counting().stream()
+                        .allMatch(other -> other == voter
+                                || (!other.disk().isForgetful() && other.disk().stored() == commits));
+    }
+
+    /** Whether all other voters would notice, or could do without, that this node's disk is restored from its older copy. */
+    boolean outlivesRestoreOf(int node, int commits) {
+        Voter voter = on(node);
+        return voter == null
+                || (canSpareOne()
+                        && counting().stream()
+                                .filter(other -> other != voter)
+                                .allMatch(other -> other.disk().sees(voter.disk(), commits)));
+    }
+
+    /** From this index on, the voter on this node is the only one. */
+    void keepOnly(int node, long index) {
+        List.copyOf(voters.keySet()).stream().filter(other -> other != node).forEach(this::remove);
+        decided = new VoterSet(index, voters.values().stream().map(Voter::self).toList());
     }
 
     boolean isMajority(int of) {

@@ -91,7 +91,12 @@ public enum FaultClass {
     /** Everything moves away from the node; when the fault ends it is stopped, forgotten if it is empty, and started again. */
     EVACUATION(2),
     /** Somebody changes who votes; an {@code amount} that 4 divides takes the disk with a vote first. */
-    VOTERS(6);
+    VOTERS(6),
+    /**
+     * A voter is down for the duration. Then all nodes stop, and the quorum is re-formed from that voter. The other voters come back with their old disks
+     * if 3 divides {@code amount}, and otherwise with empty ones.
+     */
+    QUORUM_LOSS(1);
 
     private final double perMinute;
 

@@ -158,6 +158,10 @@ public final class FaultDriver {
                 return kill(fault, false);
             case POWER_LOSS:
                 return kill(fault, true);
+            case QUORUM_LOSS:
+                kill(fault, false);
+                scheduler.at(fault.endNanos() - 1, "recover the quorum", () -> recoverQuorum(fault));
+                return false; // It is counted when the recovery happens.
             case CRASH_IN_IO:
                 target.killInIo(fault.node(), (int) fault.amount(), fault.amount() % 2 == 1);
                 return process(fault.node()).alive();
@@ -247,6 +251,12 @@ public final class FaultDriver {
                 break;
             default:
                 nodes.end(fault);
+        }
+    }
+
+    private void recoverQuorum(Fault fault) {
+        if (!healed && target.recoverQuorum(fault.node(), fault.amount() % 3 != 0)) {
+            happened.merge(fault.what(), 1, Integer::sum);
         }
     }
 

@@ -41,7 +41,8 @@ public final class FaultPlanner {
             FaultClass.MOVE,
             FaultClass.DUTY,
             FaultClass.EVACUATION,
-            FaultClass.VOTERS);
+            FaultClass.VOTERS,
+            FaultClass.QUORUM_LOSS);
 
     /** The plan of a seed: the same for ever, as long as nobody changes this class. */
     public static FaultPlan plan(long seed, Shape shape) {
@@ -73,7 +74,7 @@ public final class FaultPlanner {
         }
         for (FaultClass what : APART) {
             SimRandom apart = random.stream(what.name());
-            if (kind > 1 && apart.chance(0.35)) {
+            if (kind > 1 && apart.chance(what == FaultClass.QUORUM_LOSS ? 0.15 : 0.35)) {
                 new FaultPlanner(apart, shape).draw(what, 1, faults);
             }
         }
@@ -115,6 +116,8 @@ public final class FaultPlanner {
             case DUTY -> new Fault(at, what, some(1), lastNanos(), 0);
             case EVACUATION -> new Fault(at, what, some(1), random.between(2 * SECOND, 12 * SECOND), 0);
             case VOTERS -> new Fault(at, what, some(1), 0, random.nextInt(1 << 10));
+            case QUORUM_LOSS ->
+                new Fault(at, what, List.of(1 + random.nextInt(shape.voters())), downNanos(), random.nextInt(3));
             case STREAM_BREAK -> new Fault(at, what, some(2), 0, 0);
             case SLOW_LINK -> new Fault(at, what, some(2), lastNanos(), random.logUniform(2_000, 1_000_000));
             case SLOW_DISK -> new Fault(at, what, some(1), lastNanos(), random.logUniform(500, 300_000));

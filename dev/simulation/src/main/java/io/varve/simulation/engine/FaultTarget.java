@@ -38,6 +38,13 @@ public interface FaultTarget {
     /** Its disk is empty when it is started next. The process is killed before. */
     void emptyDisk(int node);
 
+    /**
+     * Kills all nodes and re-forms the quorum from the voter on this node. Returns false, and does nothing, if the node has no usable vote.
+     *
+     * @param losesDisks whether the other voters lose their records, too
+     */
+    boolean recoverQuorum(int survivor, boolean losesDisks);
+
     /** Flips a bit of its disk, if the cluster has promised to survive that, and there is one that counts. */
     boolean rot(int node, long which);
 

@@ -8,11 +8,13 @@ import io.varve.metadata.controller.CommandPort;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.machine.Applied;
 import io.varve.metadata.machine.ApplyContext;
+import io.varve.metadata.machine.Generations;
 import io.varve.metadata.machine.MetadataMachine;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -39,6 +41,7 @@ public final class IdealLog {
     private final Electorate electorate;
     private final List<IdealCommit> commits = new ArrayList<>();
     private final Deque<IdealEntry> uncommitted = new ArrayDeque<>(); // of the leader
+    private MetadataImage first = MetadataImage.EMPTY; // of this generation
     private MetadataImage image = MetadataImage.EMPTY;
     private @Nullable Voter leader;
     private long term;
@@ -117,12 +120,7 @@ public final class IdealLog {
 
     /** Whether the quorum promises to forget nothing, and to go on, if it loses this disk. */
     public boolean outlives(int node) {
-        Voter voter = electorate.on(node);
-        return voter != null
-                && electorate.isWhole()
-                && electorate.counting().stream()
-                        .allMatch(other -> other == voter
-                                || (!other.disk().isForgetful() && other.disk().stored() == commits.size()));
+        return electorate.outlives(node, commits.size());
     }
 
     /** As whom a node votes, or will. */
@@ -245,12 +243,7 @@ public final class IdealLog {
 
     /** Whether the quorum promises to forget nothing if this node's disk becomes what it was. */
     public boolean outlivesRestoreOf(int node) {
-        Voter voter = electorate.on(node);
-        return voter == null
-                || (electorate.isWhole()
-                        && electorate.counting().stream()
-                                .filter(other -> other != voter)
-                                .allMatch(other -> other.disk().sees(voter.disk(), commits.size())));
+        return electorate.outlivesRestoreOf(node, commits.size());
     }
 
     /** The node's disk is as it was remembered last; its process must have ended. */
@@ -260,6 +253,28 @@ public final class IdealLog {
             voter.disk().restore();
             leader = leader == voter ? null : leader; // it no longer has what it committed
         }
+    }
+
+    /** What a forced recovery from this node would start with; null if the node has no usable vote. */
+    public @Nullable MetadataImage storedOn(int node) {
+        Voter voter = electorate.on(node);
+        return voter != null && electorate.counts(voter) && !voter.disk().isForgetful()
+                ? imageAfter(voter.disk().stored())
+                : null;
+    }
+
+    /** P50: the survivor is the only voter of the next generation. All processes must have ended. */
+    public void recoverFrom(int survivor) {
+        first = Generations.next(Objects.requireNonNull(storedOn(survivor)));
+        image = first;
+        index = first.index();
+        term = first.term();
+        leader = null;
+        commits.clear();
+        uncommitted.clear();
+        grant(voter(survivor).process());
+        electorate.keepOnly(survivor, index);
+        commitListener.accept(first);
     }
 
     // ---- who leads
@@ -457,7 +472,7 @@ public final class IdealLog {
     }
 
     MetadataImage imageAfter(int count) {
-        return count == 0 ? MetadataImage.EMPTY : commits.get(count - 1).image();
+        return count == 0 ? first : commits.get(count - 1).image();
     }
 
     /** Whether this voter hears what is committed. */

@@ -177,6 +177,14 @@ final class ClientWorkload implements World.Administration {
         }
     }
 
+    @Override
+    public void quorumRecovered() {
+        voters.restore();
+        if (manual) {
+            operator.startRecovering();
+        }
+    }
+
     /** Those that are not the cluster's own. */
     private static List<TopicImage> ofUsers(List<TopicImage> all) {
         return all.stream().filter(topic -> !topic.internal()).toList();

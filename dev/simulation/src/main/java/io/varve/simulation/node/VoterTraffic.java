@@ -37,11 +37,28 @@ final class VoterTraffic {
         this.random = world.random().stream("voters");
     }
 
-    void begin(Fault fault) {
+    /** After a forced recovery, adds voters until there are three again. */
+    void restore() {
+        startPolling();
+        VoterSet now = log.voters();
+        if (now.voters().size() < FEWEST) {
+            int node = 1 + random.nextInt(world.plan().shape().nodes());
+            if (!busy && now.on(node).isEmpty()) {
+                change(new Wish(0, node, false), STEPS);
+            }
+            world.scheduler().after(POLL_NANOS, "restore the voters", this::restore);
+        }
+    }
+
+    private void startPolling() {
         if (!polls) {
             polls = true;
             poll();
         }
+    }
+
+    void begin(Fault fault) {
+        startPolling();
         if (busy) {
             return; // the leader refuses a second change
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
+import io.varve.metadata.VoterSet;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
@@ -53,6 +54,9 @@ public final class World implements FaultTarget {
         default void begin(Fault fault) {}
 
         default void end(Fault fault) {}
+
+        /** The quorum was re-formed, and has one voter. */
+        default void quorumRecovered() {}
 
         /** Whether the minimum of this topic may become another one at any moment. */
         default boolean mayChangeMinimum(UUID topicId) {
@@ -301,6 +305,24 @@ public final class World implements FaultTarget {
     @Override
     public void emptyDisk(int node) {
         host(node).swapDisk();
+    }
+
+    @Override
+    public boolean recoverQuorum(int survivor, boolean losesDisks) {
+        MetadataImage stored = log.storedOn(survivor);
+        if (stored == null) {
+            return false;
+        }
+        List<Integer> lost = log.voters().voters().stream()
+                .map(VoterSet.Voter::nodeId)
+                .filter(node -> losesDisks && node != survivor && !anotherRots(0))
+                .toList();
+        hosts.values().forEach(host -> host.crash(false));
+        lost.forEach(this::emptyDisk);
+        checker.recovering(stored);
+        log.recoverFrom(survivor);
+        administration.quorumRecovered();
+        return true;
     }
 
     @Override

@@ -219,6 +219,11 @@ final class ToyWorld implements SeedRun {
         public void fillDisk(int node, boolean full) {}
 
         @Override
+        public boolean recoverQuorum(int survivor, boolean losesDisks) {
+            return false;
+        }
+
+        @Override
         public void emptyDisk(int node) {}
 
         @Override
