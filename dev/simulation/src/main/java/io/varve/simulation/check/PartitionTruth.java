@@ -230,9 +230,9 @@ final class PartitionTruth {
         return wrong;
     }
 
-    /** The first committed offset that no replica has. */
+    /** The first committed offset that none of the replicas in the recovered image has. */
     private long firstLostOffset() {
-        return Objects.requireNonNull(image).replicas().stream()
+        return Objects.requireNonNull(before).lastKnownElr().stream()
                 .map(this::replica)
                 .map(replica -> replica.awaitsRecovery ? replica.before : replica.log)
                 .map(log -> log.commonWith(committed))

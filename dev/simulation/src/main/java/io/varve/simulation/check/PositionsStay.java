@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
+import io.varve.metadata.image.TopicImage;
+import java.util.Set;
+import io.varve.metadata.image.MetadataImage;
+import java.util.UUID;
+import java.util.HashSet;
 import io.varve.group.machine.GroupRecord;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.storage.LogId;
@@ -46,6 +51,9 @@ final class PositionsStay extends Invariant {
 
     private final Map<Place, History> histories = new HashMap<>();
 
+    /** Topics whose deletion a forced recovery forgot. The deletion of their offsets may still be committed afterwards. */
+    private final Set<UUID> revived = new HashSet<>();
+
     PositionsStay(Evidence evidence) {
         super("I29", evidence);
     }
@@ -75,6 +83,14 @@ final class PositionsStay extends Invariant {
     }
 
     @Override
+    void rolledBack(MetadataImage survivor) {
+        survivor.topics().all().stream()
+                .map(TopicImage::id)
+                .filter(id -> evidence.cluster.committed().topic(id).isEmpty())
+                .forEach(revived::add);
+    }
+
+    @Override
     void groupCut(String group, List<GroupRecord> remaining) {
         histories.forEach((place, history) -> {
             if (place.group().equals(group)) {
@@ -91,7 +107,8 @@ final class PositionsStay extends Invariant {
     private void check(PartitionTruth partition, GroupRecord.Stored before, GroupRecord.Position position) {
         GroupRecord.Stored now = position.stored();
         if (now == null) {
-            if (evidence.cluster.committed().topic(before.topicId()).isPresent()) {
+            if (evidence.cluster.committed().topic(before.topicId()).isPresent()
+                    && !revived.contains(before.topicId())) {
                 fail(partition.id, "forgotten is " + before + " by " + position + ", although its topic is there");
             }
         } else if (now.topicId().equals(before.topicId())
