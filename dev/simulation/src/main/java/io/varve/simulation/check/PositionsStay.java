@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
-import io.varve.metadata.image.TopicImage;
-import java.util.Set;
-import io.varve.metadata.image.MetadataImage;
-import java.util.UUID;
-import java.util.HashSet;
 import io.varve.group.machine.GroupRecord;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
