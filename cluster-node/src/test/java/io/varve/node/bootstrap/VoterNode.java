@@ -30,6 +30,7 @@ final class VoterNode implements AutoCloseable {
     final NodeHealth health = new NodeHealth();
     final List<Throwable> fatal = new CopyOnWriteArrayList<>();
     volatile boolean stopWanted;
+    final CertificateStep certificate;
     private final QuorumStep quorum;
     private final StepSequence steps;
 
@@ -37,7 +38,7 @@ final class VoterNode implements AutoCloseable {
         var addresses = new AddressesStep(config);
         var threads = new ThreadsStep(config, TaskWatch.NONE);
         var data = new DataDirectoryStep(config, new RealFiles());
-        var certificate = new CertificateStep(config, new NodeHealth(), TaskWatch.NONE);
+        certificate = new CertificateStep(config, new NodeHealth(), TaskWatch.NONE);
         var peers = new PeerListenerStep(config, addresses, threads, certificate);
         quorum = new QuorumStep(config, addresses, threads, data, peers, health, () -> stopWanted, fatal::add);
         steps = new StepSequence(List.of(addresses, certificate, threads, data, peers, quorum), step -> {});

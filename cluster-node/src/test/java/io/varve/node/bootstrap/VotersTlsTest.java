@@ -10,11 +10,13 @@ import io.varve.node.config.NetworkConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.SecurityConfig;
 import io.varve.transport.PeerTls.Mode;
+import io.varve.transport.Revocations;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -23,6 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -86,11 +89,28 @@ class VotersTlsTest {
     @ParameterizedTest
     @CsvSource({"PLAIN, MIXED, PLAIN", "STRICT, MIXED, STRICT"})
     void shouldAgreeOnALeader(Mode first, Mode second, Mode third) throws Exception {
+        startAndAgree(List.of(first, second, third));
+    }
+
+    @Test
+    void shouldStopSendingToAVoterWhoseCertificateIsRevoked() throws Exception {
+        startAndAgree(List.of(Mode.STRICT, Mode.STRICT, Mode.STRICT));
+        VoterNode revoked = nodes.get(nodes.get(0).leader().nodeId() % nodes.size());
+        String serial =
+                Revocations.serial(revoked.certificate.forPeers().chain().get(0));
+
+        nodes.stream()
+                .filter(node -> node != revoked)
+                .forEach(node -> node.certificate.forPeers().revocations().update(Set.of(serial)));
+
+        await().atMost(LIMIT).until(() -> revoked.leader().nodeId() == 0);
+    }
+
+    private void startAndAgree(List<Mode> modes) throws Exception {
         X509Bundle authority = new CertificateBuilder()
                 .subject("CN=Varve CA")
                 .setIsCertificateAuthority(true)
                 .buildSelfSigned();
-        List<Mode> modes = List.of(first, second, third);
         List<NodeConfig> configs = VoterNode.configs(directory, UUID.randomUUID(), modes.size());
         for (int i = 0; i < modes.size(); i++) {
             NodeConfig config = with(configs.get(i), modes.get(i));

@@ -89,7 +89,7 @@ final class RatisStart {
         var name = directory.voterName();
         var threads = new ThreadGroup("raft-" + name);
         var parameters = DurableVotes.parameters(name, stateMachine.logNames(), filter);
-        settings.tls().ifPresent(tls -> RatisTls.add(tls, parameters));
+        var dialed = settings.tls().map(tls -> RatisTls.add(tls, parameters));
         var builder = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(name))
                 .setGroup(
@@ -105,7 +105,9 @@ final class RatisStart {
         } catch (ExecutionException e) {
             throw failed(settings, e);
         }
-        filter.compareWith(server.getDivision(group));
+        var division = server.getDivision(group);
+        filter.compareWith(division);
+        dialed.ifPresent(voters -> voters.attach(division));
         var shutdown = new RatisShutdown(
                 server, group, threads, new InetSocketAddress(settings.bindHost(), settings.bindPort()));
         var parts = new RatisQuorum.Parts(stateMachine, listeners, directory, shutdown, filter);
