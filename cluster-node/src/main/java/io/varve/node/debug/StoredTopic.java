@@ -2,6 +2,8 @@
 package io.varve.node.debug;
 
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.ratis.RaftStartException;
+import io.varve.metadata.ratis.StoredMetadata;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.RealFiles;
@@ -70,8 +72,13 @@ public record StoredTopic(String id, TopicNamesFile.@Nullable Topic known, List<
     }
 
     /** Earlier releases wrote no file of names, so only a voter's metadata log has them. */
-    private static Collection<TopicImage> inMetadataLog(Path directory) {
-        return List.of();
+    private static Collection<TopicImage> inMetadataLog(Path directory) throws IOException {
+        try {
+            Path raft = Files.exists(directory.resolve("logs")) ? directory.resolve("raft") : directory;
+            return StoredMetadata.read(raft).topics().all();
+        } catch (RaftStartException damaged) {
+            return List.of();
+        }
     }
 
     /** The name, or the id if the name is unknown. */
