@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * The entries have one size so that a torn end can be told from damage. A power loss keeps any subset of the sectors of an append, and the others read as
- * zeros, so good entries may follow a hole. A hole in the last 4 KiB is a torn end and is cut off. One that begins earlier may also be a durable page that
+ * zeros, so good entries may follow a hole. A hole may also be a durable sector that
  * the disk lost, so the owner recovers as from damage; {@link #hasOnlyHoles} tells it that a power loss is a possible cause.
  *
  * <p><i>thread-safe</i>
@@ -34,7 +34,6 @@ final class EntryFile implements AutoCloseable {
     private static final int HEADER_BYTES = 16;
     private static final int CRC_BYTES = Integer.BYTES;
     private static final int SECTOR_BYTES = 512;
-    private static final int PAGE_BYTES = 4096;
 
     /** The entries of one append on their way. */
     private static final class Pending {
@@ -108,7 +107,7 @@ final class EntryFile implements AutoCloseable {
         return damaged;
     }
 
-    /** Whether a power loss during one large append explains all that is {@link #damaged}. */
+    /** Whether a power loss during one append explains all that is {@link #damaged}. */
     boolean hasOnlyHoles() {
         return onlyHoles;
     }
@@ -133,11 +132,8 @@ final class EntryFile implements AutoCloseable {
                 rotted |= !isUnfinished(all, at);
             }
         }
-        onlyHoles = !rotted && found.size() > firstBad && (whole - firstBad) * entryBytes >= PAGE_BYTES;
+        onlyHoles = !rotted && found.size() > firstBad;
         damaged = rotted || onlyHoles;
-        if (!damaged) {
-            found.subList(firstBad, found.size()).clear();
-        }
         content = all;
     }
 

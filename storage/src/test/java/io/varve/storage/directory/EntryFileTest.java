@@ -37,7 +37,7 @@ class EntryFileTest {
     }
 
     @Test
-    void shouldCutAnAppendThatAPowerLossLeftWithHolesAndKeepAllBeforeIt() throws IOException {
+    void shouldTakeWhatAPowerLossLeftOfAnAppendForHolesAndKeepAllBeforeIt() throws IOException {
         for (int seed = 1; seed <= 300; seed++) {
             SimFs disk = new SimFs(seed);
             int durable = seed % 64; // The append begins at every position in a sector.
@@ -48,13 +48,28 @@ class EntryFileTest {
                     .isInstanceOf(IOException.class);
 
             try (EntryFile again = EntryFile.open(disk.newProcess(), PATH, MAGIC, PAYLOAD_BYTES)) {
-                assertThat(again.damaged()).as("seed " + seed).isFalse();
+                assertThat(again.damaged()).as("seed " + seed).isEqualTo(again.hasOnlyHoles());
                 assertThat(again.found())
                         .as("seed " + seed)
                         .hasSizeGreaterThanOrEqualTo(durable)
-                        .isEqualTo(all.subList(0, again.found().size()));
+                        .isSubsetOf(all);
+                assertThat(again.found().subList(0, durable)).isEqualTo(all.subList(0, durable));
             }
         }
+    }
+
+    @Test
+    void shouldKeepTheDurableEntriesBehindALostSector() throws IOException {
+        SimFs disk = new SimFs(1);
+        withEntries(disk, 40).close();
+        byte[] bytes = disk.contents(PATH);
+        Arrays.fill(bytes, 512, 1024, (byte) 0);
+        disk.put(PATH, bytes);
+
+        EntryFile file = EntryFile.inspect(disk, PATH, MAGIC, PAYLOAD_BYTES);
+
+        assertThat(file.damaged()).isTrue();
+        assertThat(file.found()).contains(entries(40).get(39));
     }
 
     @Test
