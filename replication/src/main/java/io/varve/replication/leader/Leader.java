@@ -40,6 +40,7 @@ public final class Leader {
     private ReplicaSettings settings;
     private long highWatermark;
     private boolean isolated;
+    private boolean isOnlyReplica;
 
     /**
      * Begins an epoch; {@link #onMetadata} with the same follows.
@@ -82,6 +83,7 @@ public final class Leader {
     /** Of this epoch, and newer than what it said before (P3). */
     public void onMetadata(PartitionState now, NodeRegistry members, long nowNanos) {
         followers.membersChanged(members, nowNanos);
+        isOnlyReplica = now.assignment().replicas().size() == 1;
         followers.assign(now, nowNanos);
         inSync.committed(now, nowNanos);
         inSync.membersChanged();
@@ -372,11 +374,11 @@ public final class Leader {
     // ---- what it knows
 
     /**
-     * Whether another replica may have been elected without this one's knowledge: its lease has ended, and a candidate exists. With enough
-     * replicas in sync, every candidate is in the maximal ISR (I13).
+     * Whether another replica may have been elected without this one's knowledge: its lease has ended, and a candidate exists. An operator
+     * can elect any replica (P31).
      */
     public boolean mayBeDeposed() {
-        return isolated && !(acks.hasEnoughReplicas() && maximalIsr().size() == 1);
+        return isolated && !isOnlyReplica;
     }
 
     public int leaderEpoch() {
