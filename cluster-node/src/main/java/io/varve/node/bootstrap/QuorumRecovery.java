@@ -89,6 +89,8 @@ public final class QuorumRecovery {
                   - Changes that the quorum made after that entry: new topics and partitions, reassignments, configs, users, ACLs.
                     What was removed or revoked after it is back: topics, users, passwords, permissions, certificates.
                   - Records and committed offsets that no remaining replica has.
+                  - The records of partitions that were created or moved after that entry. Nodes set such logs aside and delete them
+                    after a day; varve debug list-topics and varve debug dump-records read them until then.
                 """.formatted(
                         nodeId,
                         image.index(),

@@ -353,23 +353,26 @@ final class QuorumStep implements NodeStep {
                     VOTE,
                     "DISK_LOST",
                     "its vote in the metadata quorum was on a disk that it has not got any more: if that is gone for good, run varve quorum replace "
-                            + self);
+                            + self + "; if a majority of the voters lost their disks, see docs/recovery.md");
         } else {
             health.clear(VOTE);
         }
     }
 
     /** P50: voters that missed a forced recovery can form their old quorum again, until they reach a node of the new one. */
-    private void leaveIfRecovered(VoterSet voters) {
-        if (Generations.of(voters.index()) > Generations.of(known().decided().index())) {
-            inTurn(() -> {
-                Optional<RatisQuorum> voter = Optional.ofNullable(own).flatMap(OwnVoter::quorum);
-                if (known().learn(voters) && voter.isPresent()) {
-                    leave(voter.get());
-                    keep(voters);
-                }
-            });
-        }
+    private void leaveIfRecovered(VoterSet told) {
+        inTurn(() -> {
+            VoterSet newest = told.index() > known().decided().index() ? told : known().decided();
+            Optional.ofNullable(own)
+                    .flatMap(OwnVoter::quorum)
+                    .filter(voter -> Generations.of(newest.index())
+                            > Generations.of(voter.voters().index()))
+                    .ifPresent(voter -> {
+                        known().learn(newest);
+                        leave(voter);
+                        keep(newest);
+                    });
+        });
     }
 
     private void keep(VoterSet voters) {

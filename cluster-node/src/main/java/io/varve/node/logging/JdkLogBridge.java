@@ -25,9 +25,7 @@ final class JdkLogBridge extends Handler {
         var log = LoggerFactory.getLogger(String.valueOf(line.getLoggerName()));
         String text = formatter.formatMessage(line);
         int level = line.getLevel().intValue();
-        if (level >= Level.SEVERE.intValue()) {
-            log.error(text, line.getThrown());
-        } else if (level >= Level.WARNING.intValue()) {
+        if (level >= Level.WARNING.intValue()) { // A library's severe event is no error of the node by itself.
             log.warn(text, line.getThrown());
         } else {
             log.info(text, line.getThrown());

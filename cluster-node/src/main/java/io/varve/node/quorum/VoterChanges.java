@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.quorum;
 
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -48,6 +49,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,6 +69,8 @@ public final class VoterChanges {
 
     /** A node that gets a vote asks the others first, and waits a while for those that are silent. */
     private static final long GRANT_SECONDS = 20;
+
+    private static final long RECONNECT_SECONDS = 3;
 
     /** A new voter may have to be sent a whole image. */
     private static final long STEP_SECONDS = 120;
@@ -256,6 +260,7 @@ public final class VoterChanges {
                         "nobody knows the address of node " + node + ": it never took part in this cluster",
                         "start it first; varve broker list shows it then");
             }
+            awaitReconnection(channel.get());
             Voter voter;
             try {
                 voter = VoterMessages.voter(VoteServiceGrpc.newBlockingStub(channel.get())
@@ -328,6 +333,14 @@ public final class VoterChanges {
                 }
                 throw new IllegalStateException(e.getCause());
             }
+        }
+    }
+
+    /** A call fails at once while the channel is in its backoff, which may date from before the node started. */
+    private static void awaitReconnection(ManagedChannel channel) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECONNECT_SECONDS);
+        while (channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE && System.nanoTime() - deadline < 0) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
         }
     }
 }

@@ -268,8 +268,9 @@ class ChangingVotersTest {
         for (int id : List.of(2, 3)) { // Their registrations were with the old quorum, so their processes would exit.
             stop(id);
             start(id);
-            change(0, id);
         }
+        change(0, 2);
+        change(0, 3);
         create("after-the-recovery");
         awaitVoters(1, 2, 3);
         assertThat(nodes.lastEntry()

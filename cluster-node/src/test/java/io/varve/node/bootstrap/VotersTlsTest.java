@@ -95,6 +95,7 @@ class VotersTlsTest {
     @Test
     void shouldStopSendingToAVoterWhoseCertificateIsRevoked() throws Exception {
         startAndAgree(List.of(Mode.STRICT, Mode.STRICT, Mode.STRICT));
+        await().pollDelay(Duration.ofSeconds(2)).until(() -> true); // A TLS session can be resumed for a second.
         VoterNode revoked = nodes.get(nodes.get(0).leader().nodeId() % nodes.size());
         String serial =
                 Revocations.serial(revoked.certificate.forPeers().chain().get(0));

@@ -29,6 +29,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.RequestId;
 import io.varve.metadata.machine.FeatureLevels;
+import io.varve.metadata.machine.Generations;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
 import java.util.ArrayList;
@@ -235,7 +236,7 @@ public final class ControllerCore {
 
     private Optional<MetadataError> tooNew(CommandBody body) {
         var now = image.get();
-        var refusal = FeatureLevels.refusal(now, body);
+        var refusal = FeatureLevels.refusal(now, body).or(() -> Generations.refusal(now, body));
         if (refusal.isPresent() || !(body instanceof RaiseFeatureLevel)) {
             return refusal;
         }

@@ -98,15 +98,6 @@ final class BrokerCommands {
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST, "node id " + c.nodeId() + " is below 1"));
         }
-        if (Generations.of(c.previousBrokerEpoch())
-                > Generations.of(draft.context().index())) { // P50
-            return Optional.of(MetadataError.of(
-                    ErrorReason.ERROR_REASON_NOT_CONTROLLER,
-                    "node " + c.nodeId() + " had broker epoch " + c.previousBrokerEpoch()
-                            + " in a recovered quorum, which has replaced this one at entry "
-                            + draft.context().index(),
-                    "start the voters of the recovered quorum"));
-        }
         for (var e : c.endpoints()) {
             if (e.host().isEmpty() || e.port() < 1 || e.port() > 65_535) {
                 return Optional.of(MetadataError.of(

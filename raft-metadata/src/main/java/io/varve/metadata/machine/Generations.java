@@ -2,9 +2,13 @@
 package io.varve.metadata.machine;
 
 import io.varve.metadata.access.UserImage;
+import io.varve.metadata.command.CommandBody;
+import io.varve.metadata.command.CommandBody.CreatePartitions;
+import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.ControllerImage;
 import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.ControllerRecord;
@@ -14,7 +18,9 @@ import io.varve.metadata.image.MetadataRecord.UserRecord;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.PartitionImage.InSync;
 import io.varve.metadata.image.PartitionImage.Leadership;
+import io.varve.proto.v1.ErrorReason;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -65,10 +71,29 @@ public final class Generations {
      * that a recovery lost, and a node may still have its log.
      */
     static int epochBase(MetadataImage image) {
-        // A voter of a release that has no recovery would compute 0, and its image would diverge.
-        boolean isKnownToAll = image.brokers().values().stream()
-                .allMatch(node -> node.features().contains(FeatureRange.KAFKA_TOPICS));
-        return isKnownToAll ? of(image.index()) * EPOCH_STEP : 0;
+        return image.featureLevel() < FeatureRange.KAFKA_TOPICS ? 0 : of(image.index()) * EPOCH_STEP;
+    }
+
+    /**
+     * Why the controller must not submit this command; empty if it may. The machine does not check this, because a voter of a release without
+     * recoveries would apply the command.
+     */
+    public static Optional<MetadataError> refusal(MetadataImage image, CommandBody body) {
+        if (body instanceof RegisterBroker node && of(node.previousBrokerEpoch()) > of(image.index())) {
+            return Optional.of(MetadataError.of(
+                    ErrorReason.ERROR_REASON_NOT_CONTROLLER,
+                    "node " + node.nodeId() + " had broker epoch " + node.previousBrokerEpoch()
+                            + " in a recovered quorum, which has replaced this one at entry " + image.index(),
+                    "start the voters of the recovered quorum"));
+        }
+        if (body instanceof CreatePartitions && of(image.index()) > 0 && epochBase(image) == 0) {
+            return Optional.of(MetadataError.of(
+                    ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
+                    "after a recovery of the quorum, adding partitions needs feature level " + FeatureRange.KAFKA_TOPICS
+                            + ", and the cluster is at level " + image.featureLevel(),
+                    "when every node runs the new release: varve cluster upgrade"));
+        }
+        return Optional.empty();
     }
 
     /** A process that was never stopped finds a newer registration than its own, and exits. */

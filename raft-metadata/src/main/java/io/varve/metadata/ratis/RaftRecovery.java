@@ -75,7 +75,7 @@ public final class RaftRecovery implements Closeable {
         return Files.exists(directory.resolve(COMMITTED));
     }
 
-    /** Where the log and the snapshots from before the recovery are kept. */
+    /** Where the log and the snapshots from before each recovery are kept. */
     public Path backup() {
         return directory.resolve(BACKUP);
     }
@@ -147,7 +147,6 @@ public final class RaftRecovery implements Closeable {
 
         Path staging = directory.resolve(STAGING);
         FileUtils.deleteFully(staging);
-        FileUtils.deleteFully(backup());
         Files.createDirectory(staging);
         IdentityFile.write(staging, renamed);
         new RaftRebuild(RaftDirectory.underLock(staging, renamed, lock)).run(image, voters, 0);
@@ -162,7 +161,8 @@ public final class RaftRecovery implements Closeable {
         Path newGroup = RaftDirectory.group(committed, format.identity());
         if (Files.exists(newGroup)) {
             if (Files.exists(group)) {
-                move(group, backup());
+                Files.createDirectories(backup());
+                move(group, backup().resolve("generation-" + generationBefore(committed)));
             }
             move(newGroup, group);
         }
@@ -176,6 +176,10 @@ public final class RaftRecovery implements Closeable {
         }
         Files.delete(committed);
         RaftFiles.forceDirectory(directory);
+    }
+
+    private static int generationBefore(Path committed) throws IOException {
+        return Generations.of(VoterFile.read(committed).index()) - 1;
     }
 
     private void move(Path from, Path to) throws IOException {

@@ -9,6 +9,7 @@ import io.varve.metadata.command.CommandBody.Placement;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.image.BrokerImage.Identity;
 import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.SnapshotCodec;
@@ -64,12 +65,16 @@ class GenerationsTest {
     @Test
     void shouldStartAPartitionThatIsAddedAgainAboveTheEpochsOfItsLostNamesake() {
         World recovered = World.from(Generations.next(world.image()));
+        var addition = new CreatePartitions(ORDERS, 2, Placement.seeded(1));
+        assertThat(Generations.refusal(recovered.image(), addition)).isPresent();
+        recovered.atLevel(FeatureRange.KAFKA_TOPICS);
+        assertThat(Generations.refusal(recovered.image(), addition)).isEmpty();
         for (int node = 1; node <= 3; node++) {
             recovered.apply(registration(node, 0));
             recovered.unfence(node);
         }
 
-        recovered.apply(new CreatePartitions(ORDERS, 2, Placement.seeded(1)));
+        recovered.apply(addition);
 
         PartitionImage added = recovered.image().partition(ORDERS, 1).orElseThrow();
         assertThat(added.leaderEpoch()).isEqualTo(1_000_001);
@@ -80,7 +85,9 @@ class GenerationsTest {
     void shouldNotRegisterANodeOfTheRecoveredQuorumWithTheOldOne() {
         long recoveredEpoch = Generations.next(world.image()).index() + 5;
 
-        assertThat(world.reasonOf(registration(2, recoveredEpoch))).isEqualTo(ErrorReason.ERROR_REASON_NOT_CONTROLLER);
+        assertThat(Generations.refusal(world.image(), registration(2, recoveredEpoch)))
+                .map(MetadataError::reason)
+                .contains(ErrorReason.ERROR_REASON_NOT_CONTROLLER);
     }
 
     private static RegisterBroker registration(int node, long previousEpoch) {

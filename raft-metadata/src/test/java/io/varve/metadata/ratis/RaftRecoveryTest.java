@@ -61,7 +61,9 @@ class RaftRecoveryTest {
         }
         try (RaftRecovery recovery = RaftRecovery.open(directory)) {
             recovery.commit(recovery.read(), "127.0.0.1:" + port, "");
-            Files.move(RaftDirectory.group(directory, Voter.IDENTITY), recovery.backup()); // the first step of finish
+            Files.move(
+                    RaftDirectory.group(directory, Voter.IDENTITY),
+                    directory.resolve("old")); // the first step of finish
         }
 
         assertThatThrownBy(this::lead).hasMessageContaining("was interrupted");

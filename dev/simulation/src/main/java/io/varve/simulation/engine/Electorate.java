@@ -122,6 +122,15 @@ final class Electorate {
         return followers;
     }
 
+    /** A majority without them has confirmed the leader. */
+    void recoverTheForgetful(Voter leader, int commits) {
+        for (Voter voter : counting()) {
+            if (voter.up() && voter.disk().isForgetful() && connected(leader, voter)) {
+                voter.disk().recover(commits);
+            }
+        }
+    }
+
     boolean connected(Voter a, Voter b) {
         return reach.reaches(a.node(), b.node()) && reach.reaches(b.node(), a.node());
     }

@@ -284,7 +284,7 @@ public final class IdealLog {
         Voter now = leader;
         if (now != null && now.up() && now.believesToLead() && hasMajority(now)) {
             leaderlessSince = scheduler.now();
-            tellTheForgetful(now);
+            electorate.recoverTheForgetful(now, commits.size());
             commitLater();
         } else if (scheduler.now() - leaderlessSince > patienceNanos) {
             elect(null);
@@ -330,7 +330,7 @@ public final class IdealLog {
             uncommitted.removeLast();
         }
         if (old != null && old != next) {
-            stepDownLate(old, next, oldTerm);
+            old.stepDownLate(oldTerm, electorate.connected(old, next), random);
         }
         forgetWhatNobodyKnows(next);
         scheduler.trace().event(scheduler.now(), next.node(), "raft election", term);
@@ -338,29 +338,9 @@ public final class IdealLog {
         commitLater();
     }
 
-    private void stepDownLate(Voter old, Voter next, long oldTerm) {
-        if (!old.process().alive()) {
-            return;
-        }
-        boolean connected = reach.reaches(old.node(), next.node()) && reach.reaches(next.node(), old.node());
-        long delay = connected && random.nextBoolean()
-                ? random.exponential(20_000_000L)
-                : random.between(100_000_000L, 2_500_000_000L);
-        old.process().afterVirtual(delay, "deposed", oldTerm, () -> old.stepDown(oldTerm));
-    }
-
     private boolean hasMajority(Voter of) {
         return electorate.isMajority(electorate.followers(of).size())
                 && !of.disk().isForgetful();
-    }
-
-    /** A majority without them has confirmed the leader. */
-    private void tellTheForgetful(Voter from) {
-        for (Voter voter : electorate.counting()) {
-            if (voter.up() && voter.disk().isForgetful() && electorate.connected(from, voter)) {
-                voter.disk().recover(commits.size());
-            }
-        }
     }
 
     /** Never happens unless a voter takes part that was set back. */

@@ -226,6 +226,16 @@ final class Voter implements CommandPort {
         });
     }
 
+    /** Another voter was elected. This one finds out later, and often soon if it is connected to the new leader. */
+    void stepDownLate(long term, boolean isConnected, SimRandom chance) {
+        if (process.alive()) {
+            long delay = isConnected && chance.nextBoolean()
+                    ? chance.exponential(20_000_000L)
+                    : chance.between(100_000_000L, 2_500_000_000L);
+            process.afterVirtual(delay, "deposed", term, () -> stepDown(term));
+        }
+    }
+
     /** It hears, or finds out, that it no longer leads in this term. */
     void stepDown(long term) {
         if (believedTerm != term) {
