@@ -51,6 +51,19 @@ public final class StaleMetadata {
                     "ask another node (--bootstrap); check that node %d can resolve and reach the Raft port of node %d"
                             .formatted(controller.get(), self));
         }
+        int leader = cluster.quorum().getLeader();
+        boolean refused = survey.error(leader).equals(Optional.of(NodeSurvey.REFUSED));
+        if (leader != 0 && leader != self && !refused && !survey.reports().containsKey(leader)) {
+            return problem(
+                    REASON,
+                    "broker=" + self,
+                    "node %d takes node %d for the leader of the metadata quorum, but gets no answer from it (%s), so its metadata %s"
+                            .formatted(self, leader, survey.error(leader).orElse(NodeSurvey.NO_RESPONSE), age(ageMs)),
+                    ageMs,
+                    0,
+                    "ask another node (--bootstrap); check that node %d can resolve and reach the peer port of node %d"
+                            .formatted(self, leader));
+        }
         String voters = cluster.voters().stream()
                 .sorted()
                 .filter(voter -> !survey.isServing(voter) || survey.hasLostDisk(voter))

@@ -95,6 +95,7 @@ final class HealthCheck {
         int common = FeatureLevels.common(image, voters);
         answer.addAllNotices(DataLossNotices.of(image, System.currentTimeMillis()));
         answer.addAllNotices(PendingChangeNotices.of(image, common));
+        PendingChangeNotices.ofRecoveredQuorum(image, voters).ifPresent(answer::addNotices);
         survey.reports()
                 .forEach((node, report) -> report.getProblemsList().forEach(problem -> reported(node, problem)));
         return answer.setClusterId(clusterId)

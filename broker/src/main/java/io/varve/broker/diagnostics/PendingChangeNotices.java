@@ -6,14 +6,18 @@ import io.varve.broker.admin.WaitReasons;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.machine.Generations;
 import io.varve.proto.v1.ClusterProblem;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
 /** Reports the changes that an operator has started but not finished: reassignments, drains, decommissions and upgrades. */
 final class PendingChangeNotices {
 
     private static final long UNKNOWN = -1;
+    private static final int TOLERANT_VOTERS = 3;
 
     private PendingChangeNotices() {}
 
@@ -33,6 +37,25 @@ final class PendingChangeNotices {
                     "when no node is to go back to the release before: `varve cluster upgrade`"));
         }
         return notices;
+    }
+
+    /** A forced recovery leaves one voter, and it is finished when the quorum can lose a voter again. */
+    static Optional<ClusterProblem> ofRecoveredQuorum(MetadataImage image, Set<Integer> voters) {
+        boolean isUnfinished = Generations.of(image.index()) > 0
+                && !voters.isEmpty()
+                && voters.size() < TOLERANT_VOTERS
+                && image.brokers().size() >= TOLERANT_VOTERS;
+        return image.brokers().keySet().stream()
+                .filter(node -> isUnfinished && !voters.contains(node))
+                .findFirst()
+                .map(node -> HealthCheck.problem(
+                        "QUORUM_RECOVERED",
+                        "",
+                        "the recovered metadata quorum has " + voters.size() + " of the " + TOLERANT_VOTERS
+                                + " voters that it needs to survive a failure",
+                        UNKNOWN,
+                        0,
+                        "`varve quorum add " + node + "`"));
     }
 
     private static void moves(MetadataImage image, List<ClusterProblem> notices) {

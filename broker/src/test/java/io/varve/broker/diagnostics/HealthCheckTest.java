@@ -12,6 +12,7 @@ import io.varve.broker.inspection.QuorumDescriptions;
 import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.QuorumState;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.machine.Generations;
 import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterResponse;
@@ -48,6 +49,19 @@ class HealthCheckTest {
         assertThat(answer.getQuorum().getReachableVoters()).isEqualTo(3);
         assertThat(answer.getPartitions().getTotal()).isEqualTo(2);
         assertThat(answer.getPartitions().getTopics()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldAskForMoreVotersOnlyAfterAForcedRecovery() {
+        MetadataImage recovered = Generations.next(whole().get());
+
+        assertThat(PendingChangeNotices.ofRecoveredQuorum(recovered, Set.of(1)))
+                .map(notice -> notice.getNextStep())
+                .contains("`varve quorum add 2`");
+        assertThat(PendingChangeNotices.ofRecoveredQuorum(recovered, Set.copyOf(ALL)))
+                .isEmpty();
+        assertThat(PendingChangeNotices.ofRecoveredQuorum(whole().get(), Set.of(1)))
+                .isEmpty();
     }
 
     @Test

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
 final class VoterChange {
     private static final String WAY_OUT =
             "start the voters that still have their disks; if a majority of the disks is lost,"
-                    + " stop a surviving voter and run varve node recover-quorum on it (docs/recovery.md)";
+                    + " stop all nodes and run varve node recover-quorum on one surviving voter (docs/recovery.md)";
     /** How long a quorum with a majority may take to elect a leader. */
     private static final Duration ELECTION = Duration.ofSeconds(15);
 
@@ -112,7 +112,7 @@ final class VoterChange {
             case "QUORUM_UNAVAILABLE" -> failure.withHint(WAY_OUT);
             case "NETWORK_EXCEPTION" ->
                 failure.withHint(
-                        "a node that starts accepts no clients until the metadata quorum has a leader, and a change of voters needs one too: "
+                        "check varve cluster health first; a starting node accepts no clients while the metadata quorum has no leader, and if that is the cause, "
                                 + WAY_OUT);
             default -> failure;
         };

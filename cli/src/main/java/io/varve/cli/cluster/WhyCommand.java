@@ -45,7 +45,7 @@ public final class WhyCommand implements Callable<Integer> {
             arity = "0..1",
             defaultValue = "cluster",
             description = {
-                "cluster (default), a node's number, a topic, TOPIC:PARTITION, or a group.",
+                "cluster (default), a node's number, a topic, TOPIC:PARTITION or TOPIC/PARTITION, or a group.",
                 "node/3, topic/NAME and group/NAME say which is meant.",
             })
     private String thing = "cluster";

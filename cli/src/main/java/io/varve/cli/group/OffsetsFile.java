@@ -91,6 +91,9 @@ final class OffsetsFile {
                 takeRow(line);
             }
         } catch (IllegalArgumentException e) {
+            if (comment && !line.matches(".*[,;|\\t].*")) {
+                return; // This is prose that happens to name a column.
+            }
             CommandFailure failure = CommandFailure.usage(
                     "line %d of %s, '%s': %s".formatted(lineNumber, file, line.strip(), e.getMessage()), FORM);
             if (!above || header != null) {

@@ -136,6 +136,11 @@ final class PartitionRecover implements Callable<Integer> {
                 .build();
         ListPartitionsResponse offline =
                 connection.ask(console, () -> admin.listPartitions(request).join());
+        if (offline.hasStaleMetadata()) { // It may show leaders that are down, and no election is possible anyway.
+            var stale = offline.getStaleMetadata();
+            throw new CommandFailure(
+                    ExitStatus.UNAVAILABLE, stale.getReason(), stale.getMessage(), stale.getNextStep());
+        }
         if (offline.getErrorsCount() > 0) {
             throw Failures.of(offline.getErrors(0));
         }
@@ -146,7 +151,8 @@ final class PartitionRecover implements Callable<Integer> {
 
     private String report(List<RecoveryPlan> plans, boolean elects) {
         if (plans.isEmpty()) {
-            return (name == null ? "No partition" : "No partition of " + name.topic()) + " is offline.\n";
+            return (name == null ? "No partition that you may describe" : "No partition of " + name.topic())
+                    + " is offline.\n";
         }
         if (isSingle()) {
             return RecoveryReport.replicas(plans.get(0)) + RecoveryReport.recommendation(plans.get(0), !elects);

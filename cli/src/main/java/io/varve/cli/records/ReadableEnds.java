@@ -12,8 +12,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Finds the offsets up to which partitions can be read. A leader without contact with the controller serves its committed records, but
@@ -55,11 +57,21 @@ final class ReadableEnds {
                     "LEADER_NOT_AVAILABLE",
                     "only %d of the %d partitions have a leader that answers, and there is no contact with the controller"
                             .formatted(readable.size(), partitions.size()),
-                    "read those with --partitions: " + readable.keySet()
-                            + "; varve cluster health names the nodes to start");
+                    commandsFor(readable.keySet()) + "; varve cluster health names the nodes to start");
         }
         latest.join().forEach((partition, found) -> ends.put(partition, found.offset()));
         return ends;
+    }
+
+    private static String commandsFor(Set<TopicPartition> partitions) {
+        Map<String, String> numbers = partitions.stream()
+                .collect(Collectors.groupingBy(
+                        TopicPartition::topic,
+                        TreeMap::new,
+                        Collectors.mapping(one -> String.valueOf(one.partition()), Collectors.joining(","))));
+        return numbers.entrySet().stream()
+                .map(topic -> "`varve consume " + topic.getKey() + " --partitions " + topic.getValue() + "`")
+                .collect(Collectors.joining(" and ", "read those with ", ""));
     }
 
     /** The partitions whose leaders describe them. */

@@ -37,6 +37,7 @@ class OffsetsFileTest {
                 "billing,orders,0,1500\nshipping,orders,0,9\nbilling,orders,1,7",
                 "Offsets of 31 January 2026,,\nOffset per topic and partition\n,,\ntopic,partition,offset\norders,0,1500\norders,1,7",
                 "sep=|\norders|0|1\u00a0500\norders|1|7",
+                "# topic offsets\norders,0,1500\norders,1,7",
                 "# saved at 12\norders,0,1500,checked\norders,1,7\norders,1,7\n# by topic",
                 "topic,partition,offset\norders,0,1500\npartition,offset,topic\n1,7,orders",
                 "GROUP   TOPIC  PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG CONSUMER-ID\nbilling orders 0 1500 1600 100 -\nbilling orders 1 7 7 0 -",

@@ -112,7 +112,10 @@ class CliIT {
         Path names = data.resolve("topics");
         await().atMost(Duration.ofMinutes(1))
                 .until(() -> Files.exists(names) && Files.readString(names).contains("=" + topic + " 2"));
-        copy(varve.ok("debug", "dump-records", data.toString(), "--topic", topic), "jsonl", topic + "-files", original);
+        byte[] dumped = await().atMost(Duration.ofMinutes(1))
+                .ignoreException(IOException.class) // The node runs, and may delete a journal file that is being read.
+                .until(() -> varve.ok("debug", "dump-records", data.toString(), "--topic", topic), bytes -> true);
+        copy(dumped, "jsonl", topic + "-files", original);
     }
 
     private void copy(byte[] records, String format, String to, byte[] original) throws IOException {

@@ -3,12 +3,14 @@ package io.varve.it.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.it.process.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -112,7 +114,11 @@ class LocalClusterIT {
         return pids;
     }
 
+    /** A listing exits with 10 until the answering node has its lease again. */
     private static JsonNode json(Varve varve, String... arguments) throws IOException {
-        return JSON.readTree(varve.ok(arguments));
+        Varve.Ended ended = await().atMost(Duration.ofMinutes(1))
+                .until(() -> varve.run(arguments), run -> run.exitCode() != UNHEALTHY);
+        assertThat(ended.exitCode()).as(ended.err()).isZero();
+        return JSON.readTree(ended.out());
     }
 }
