@@ -86,7 +86,8 @@ class RunnerTest {
         Campaign.Failed small = new Shrinker(broken, Objects.requireNonNull(failed), 300, log::add).shrink();
         assertThat(small.failure().invariant()).isEqualTo("I3");
         assertThat(small.plan().faults()).as("%s", log).hasSize(2);
-        assertThat(small.plan().classes()).contains(FaultClass.CRASH); // the power can be lost in several ways
+        // Both of these begin with a crash, and the power can be lost in several ways.
+        assertThat(small.plan().classes()).containsAnyOf(FaultClass.CRASH, FaultClass.QUORUM_LOSS);
         assertThat(small.plan().shape().partitions()).isEqualTo(1);
         assertThat(broken.run(small.plan(), SeedRun.Options.USUAL).isOk()).isFalse();
         assertThat(toy.run(small.plan(), SeedRun.Options.USUAL).isOk()).isTrue();

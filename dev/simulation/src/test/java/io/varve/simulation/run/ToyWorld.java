@@ -220,7 +220,7 @@ final class ToyWorld implements SeedRun {
 
         @Override
         public boolean recoverQuorum(int survivor, boolean losesDisks) {
-            return false;
+            return true;
         }
 
         @Override
