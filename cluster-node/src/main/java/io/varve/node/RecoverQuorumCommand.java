@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
         description = {
             "Re-forms the metadata quorum from this voter after a majority of the voters lost their disks.",
             "Stop all nodes first, and run it on one voter only. Changes that this voter has missed are lost."
-                    + " See docs/recovery.md."
+                    + " See docs/operations/recovery.md."
         },
         mixinStandardHelpOptions = true)
 final class RecoverQuorumCommand implements Callable<Integer> {

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is in {@code deploy}, with a real Prometheus that scrapes real nodes. {@code -Dupdate-golden} writes docs/metrics.md. */
+/** What is in {@code deploy}, with a real Prometheus that scrapes real nodes. {@code -Dupdate-golden} writes docs/reference/metrics.md. */
 @VarveCluster(brokers = 3)
 @Timeout(400)
 class MonitoringIT {
@@ -124,7 +124,7 @@ class MonitoringIT {
                 .distinct()
                 .sorted()
                 .collect(Collectors.joining());
-        Path document = SOURCES.resolve("docs/metrics.md");
+        Path document = SOURCES.resolve("docs/reference/metrics.md");
         String wanted = Files.readString(document).replaceAll("(?m)^\\| `.*\n", "") + rows;
         if (System.getProperty("update-golden") != null) {
             Files.writeString(document, wanted);

@@ -16,7 +16,7 @@ public final class StaleMetadata {
 
     private static final String NO_QUORUM = "QUORUM_UNAVAILABLE";
     private static final String RECOVERY =
-            "stop all nodes, and run `varve node recover-quorum` on %s (docs/recovery.md)";
+            "stop all nodes, and run `varve node recover-quorum` on %s (docs/operations/recovery.md)";
     private static final long UNKNOWN = -1;
 
     private StaleMetadata() {}

@@ -116,7 +116,7 @@ class FaultTableTest {
                         t -> t.loseQuorum().loseDisk(2, "starting").loseDisk(3, "starting"),
                         noQuorum + " DISK_LOST DISK_LOST",
                         "voter 2 has lost its disk",
-                        "stop all nodes, and run `varve node recover-quorum` on node 1 (docs/recovery.md)"));
+                        "stop all nodes, and run `varve node recover-quorum` on node 1 (docs/operations/recovery.md)"));
     }
 
     @ParameterizedTest

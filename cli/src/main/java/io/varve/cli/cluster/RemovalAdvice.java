@@ -23,7 +23,7 @@ final class RemovalAdvice {
                 .findFirst()
                 .map(node -> "give its vote to another node first: varve quorum replace " + id + " " + node.getId())
                 .orElse(
-                        "no running node can take its vote%s, so start a new node (docs/growth.md) and give the vote to it: varve quorum replace %d NEW_ID"
+                        "no running node can take its vote%s, so start a new node (docs/operations/scaling.md) and give the vote to it: varve quorum replace %d NEW_ID"
                                 .formatted(
                                         voters == 1
                                                 ? ""

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
 final class VoterChange {
     private static final String WAY_OUT =
             "start the voters that still have their disks; if a majority of the disks is lost,"
-                    + " stop all nodes and run varve node recover-quorum on one surviving voter (docs/recovery.md)";
+                    + " stop all nodes and run varve node recover-quorum on one surviving voter (docs/operations/recovery.md)";
     /** How long a quorum with a majority may take to elect a leader. */
     private static final Duration ELECTION = Duration.ofSeconds(15);
 

@@ -353,7 +353,7 @@ final class QuorumStep implements NodeStep {
                     VOTE,
                     "DISK_LOST",
                     "its vote in the metadata quorum was on a disk that it has not got any more: if that is gone for good, run varve quorum replace "
-                            + self + "; if a majority of the voters lost their disks, see docs/recovery.md");
+                            + self + "; if a majority of the voters lost their disks, see docs/operations/recovery.md");
         } else {
             health.clear(VOTE);
         }

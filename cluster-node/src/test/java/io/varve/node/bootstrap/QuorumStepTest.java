@@ -199,7 +199,7 @@ class QuorumStepTest {
                 .allSatisfy(refused -> assertThat(refused).hasMessageContaining("formatted for the voters"));
     }
 
-    /** As docs/metadata-quorum.md says. */
+    /** As docs/operations/metadata-quorum.md says. */
     @Test
     void shouldStartFromCopiesWithoutAVoterThatIsGoneWhenTheyForgetWhatTheyNotedOfEachOther() throws Exception {
         formAll();

@@ -301,7 +301,7 @@ public final class FaultTableRun {
         start(2, 3);
     }
 
-    /** The steps of docs/recovery.md. */
+    /** The steps of docs/operations/recovery.md. */
     private void recoverQuorum() throws IOException {
         assertThat(varve("cluster", "health").text()).doesNotContain("quorum replace");
         kill(1, 2, 3);

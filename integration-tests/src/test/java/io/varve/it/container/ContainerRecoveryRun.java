@@ -30,7 +30,7 @@ import org.awaitility.core.ConditionFactory;
 import org.testcontainers.DockerClientFactory;
 
 /**
- * Follows docs/recovery.md under compose: nodes 2 and 3 fail while producers and a consumer group run, and the quorum is re-formed from node 1. Every
+ * Follows docs/operations/recovery.md under compose: nodes 2 and 3 fail while producers and a consumer group run, and the quorum is re-formed from node 1. Every
  * record and offset that node 1 had acknowledged must be there afterwards. {@code dev/failover-run recovery SCENARIO} starts it.
  */
 public final class ContainerRecoveryRun {

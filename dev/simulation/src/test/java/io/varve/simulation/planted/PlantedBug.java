@@ -22,7 +22,7 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
 
-/** A mistake that production code could contain: a patch, below a header that says what is wrong and who notices (docs/simulation-mutations.md). */
+/** A mistake that production code could contain: a patch, below a header that says what is wrong and who notices (docs/internals/planted-bugs.md). */
 record PlantedBug(String name, Finder finder, List<UnifiedDiffFile> changes) {
     private static final Path REPOSITORY = Path.of("../..").toAbsolutePath().normalize(); // tests run in their module
     private static final Path PATCHES = REPOSITORY.resolve("dev/simulation/src/test/resources/planted");
