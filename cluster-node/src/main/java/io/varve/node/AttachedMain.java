@@ -54,7 +54,8 @@ public final class AttachedMain {
             try {
                 Class.forName(name);
             } catch (ClassNotFoundException e) {
-                LoggerFactory.getLogger(AttachedMain.class).warn("{} is not there to be loaded ahead", name);
+                LoggerFactory.getLogger(AttachedMain.class)
+                        .warn("could not preload class {} because it is not on the class path", name);
             }
         }
         ManagementFactory.getPlatformMBeanServer();

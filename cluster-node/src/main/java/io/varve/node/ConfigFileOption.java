@@ -18,7 +18,8 @@ final class ConfigFileOption {
             names = "--config",
             required = true,
             paramLabel = "FILE",
-            description = "the node's configuration, YAML; every key also as VARVE_NODE_<KEY>")
+            description = "The node's configuration file, in YAML. An environment variable VARVE_NODE_<KEY> overrides"
+                    + " the setting in the file. To list the settings, run varve node settings.")
     @SuppressWarnings("NullAway.Init") // set by picocli
     private Path file;
 
@@ -33,7 +34,8 @@ final class ConfigFileOption {
             throw new StartFailure(
                     Reason.INVALID_CONFIG,
                     String.join("\n", e.problems()),
-                    "correct " + file + " (or the variable named) and start again");
+                    "correct " + file
+                            + " (or the environment variable that the error names) and run the command again");
         }
     }
 

@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
 /** Entry point of the tools that look into a node's files. */
 @Command(
         name = "varve debug",
-        description = "Looks into files of a node.",
+        description = "Inspect the files in a node's storage directory. These commands do not change any file.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(verify|list-topics|dump-records|dump-segment)",
         subcommands = {VerifyDirectory.class, ListTopics.class, DumpRecords.class, DebugMain.DumpSegment.class})
@@ -73,9 +73,10 @@ public final class DebugMain implements Runnable {
             err.println("error: " + failure.getMessage());
             err.println("hint: " + failure.hint());
         } else if (e instanceof RecordDump.OutputFailed) {
-            err.println("error: IO_ERROR: the output was closed, or its disk is full, before all records were written");
+            err.println(
+                    "error: IO_ERROR: the output was closed, or its disk filled up, before all records were written");
         } else if (e instanceof IOException) {
-            err.println("error: IO_ERROR: a file cannot be read: " + e);
+            err.println("error: IO_ERROR: could not read a file: " + e);
             err.println("hint: run the command as the user that owns the node's files");
         } else {
             return NodeMain.printFailure(e, err);
@@ -93,18 +94,30 @@ public final class DebugMain implements Runnable {
     /** Exit code 0 if the file is sound, 1 if not, 3 if it is not there. */
     @Command(
             name = "dump-segment",
-            description = "Shows the batches in a .log file, and which of them are damaged. Only reads.",
+            description = "Print the header of each record batch in a segment file, and report damaged batches. Exits"
+                    + " with 1 if a batch is damaged, and with 3 if the file does not exist.",
+            footerHeading = "%nExamples:%n",
+            footer = {
+                "  # In a partition's directory, print the batches of the first segment.",
+                "  varve debug dump-segment 00000000000000000000.log",
+                "  varve debug dump-segment 00000000000000000000.log -o jsonl"
+            },
             mixinStandardHelpOptions = true)
     static final class DumpSegment implements Callable<Integer> {
 
-        @Parameters(paramLabel = "FILE", description = "A segment, such as logs/TOPIC-0/00000000000000000000.log.")
+        @Parameters(
+                paramLabel = "FILE",
+                description =
+                        "A segment file, such as logs/TOPIC_ID-0/00000000000000000000.log in a storage directory.")
         private Path file = Path.of("");
 
         @Option(
                 names = {"-o", "--output"},
                 paramLabel = "table|jsonl",
                 defaultValue = "table",
-                description = "A line for people or an object for programs per batch (default: ${DEFAULT-VALUE}).")
+                description =
+                        "The output format: table prints one line of text per batch, and jsonl one JSON object per"
+                                + " batch (default: ${DEFAULT-VALUE}).")
         private Style style = Style.TABLE;
 
         @Spec
@@ -118,7 +131,8 @@ public final class DebugMain implements Runnable {
             PrintWriter out = spec.commandLine().getOut();
             if (!Files.isRegularFile(file)) {
                 throw DebugFailure.noSuchFile(
-                        "there is no file " + file, "segments are in logs/ of the node's storage directory");
+                        "there is no file " + file,
+                        "look for segment files under logs/ in the node's storage directory");
             }
             AtomicLong batches = new AtomicLong();
             AtomicLong damaged = new AtomicLong();
@@ -133,7 +147,8 @@ public final class DebugMain implements Runnable {
                 throw new StartFailure(
                         Reason.DIRECTORY_DAMAGED,
                         "%s: %d of %d batches are damaged".formatted(file, damaged.get(), batches.get()),
-                        "a torn end is cut at the next start, anything else is reported and kept");
+                        "the node truncates an incomplete write at the end of a log at its next start; it reports"
+                                + " other damage and keeps the file");
             }
             return 0;
         }

@@ -28,27 +28,29 @@ import picocli.CommandLine.Spec;
 /** Exit code 0 if everything could be read, 1 if something is damaged, 3 if a path or the topic is not there. */
 @Command(
         name = "dump-records",
-        description = "Prints the records in a node's files, committed or not, as one JSON object per line, which"
-                + " varve produce -f jsonl reads. Only reads. Stop the node first if it still runs.",
+        description = "Print the records in a node's files, including uncommitted ones, as one JSON object per"
+                + " line. The output can be piped to varve produce -f jsonl. Stop the node first. Exits with 1"
+                + " if damaged records were skipped, and with 3 if a path or the topic does not exist.",
+        footerHeading = "%nExamples:%n",
         footer = {
-            "",
-            "  varve debug list-topics /var/lib/varve",
-            "  varve debug dump-records /var/lib/varve --topic orders | varve produce orders -f jsonl",
+            "  varve debug dump-records /var/lib/varve --topic orders",
+            "  # Copy a topic's records from a node's disk into a running cluster.",
+            "  varve debug dump-records /var/lib/varve --topic orders | varve produce orders -f jsonl"
         },
         mixinStandardHelpOptions = true)
 final class DumpRecords implements Callable<Integer> {
     @Parameters(
             paramLabel = "PATH",
             arity = "1..*",
-            description =
-                    "With --topic, the storage directories of one or more nodes; each partition is read from the"
-                            + " replica that got furthest. Without it, a partition's directory, such as logs/ID-0, or a segment.")
+            description = "With --topic, the storage directories of one or more nodes; each partition is read from its"
+                    + " most up-to-date replica. Without --topic, a partition's directory, such as logs/TOPIC_ID-0,"
+                    + " or a segment file.")
     private List<Path> paths = List.of();
 
     @Option(
             names = {"-t", "--topic"},
             paramLabel = "NAME|ID",
-            description = "The topic to print.")
+            description = "The name or id of the topic to print, as varve debug list-topics shows it.")
     private @Nullable String topic;
 
     @Spec
@@ -70,7 +72,7 @@ final class DumpRecords implements Callable<Integer> {
             lost.addAll(new TopicDump(dump).print(found));
         }
         if (dump.damagedBatches() > 0) {
-            lost.add(dump.damagedBatches() + " damaged batches were left out");
+            lost.add(dump.damagedBatches() + " damaged batches were skipped");
         }
         if (!lost.isEmpty()) {
             throw new StartFailure(
@@ -85,7 +87,8 @@ final class DumpRecords implements Callable<Integer> {
         for (Path path : paths) {
             if (!Files.exists(path)) {
                 throw DebugFailure.noSuchFile(
-                        "there is no " + path, "partitions are in logs/ of the node's storage directory");
+                        "there is no " + path,
+                        "look for partition directories under logs/ in the node's storage directory");
             }
             if (StoredTopic.isNodeDirectory(path)) {
                 throw new StartFailure(
@@ -112,7 +115,7 @@ final class DumpRecords implements Callable<Integer> {
                                     inUse.size(),
                                     wanted,
                                     inUse.stream().map(StoredTopic::id).collect(Collectors.joining(", "))),
-                    "give --topic one of these ids; " + listHint());
+                    "pass one of these ids to --topic; " + listHint());
         }
         if (!matching.isEmpty()) {
             throw DebugFailure.noSuchTopic(
@@ -132,16 +135,16 @@ final class DumpRecords implements Callable<Integer> {
         Set<Integer> present = found.partitions().keySet();
         if (known != null && present.size() < known.partitions()) {
             PrintWriter err = spec.commandLine().getErr();
-            err.println(
-                    "note: these files have records of %d of the %d partitions of topic %s; the others (%s) are empty or on other nodes"
-                            .formatted(
-                                    present.size(),
-                                    known.partitions(),
-                                    known.name(),
-                                    ListTopics.ranges(IntStream.range(0, known.partitions())
-                                            .boxed()
-                                            .filter(partition -> !present.contains(partition))
-                                            .toList())));
+            err.println(("note: these files have records of %d of the %d partitions of topic %s; the remaining"
+                            + " partitions (%s) are empty or on other nodes")
+                    .formatted(
+                            present.size(),
+                            known.partitions(),
+                            known.name(),
+                            ListTopics.ranges(IntStream.range(0, known.partitions())
+                                    .boxed()
+                                    .filter(partition -> !present.contains(partition))
+                                    .toList())));
             err.flush();
         }
     }

@@ -20,7 +20,15 @@ import picocli.CommandLine.Option;
 /** {@code varve node format}: gives an empty directory its identity. */
 @Command(
         name = "format",
-        description = "Prepares the node's empty directory: once, before the first run.",
+        description = "Initialize the node's empty storage directory with a cluster id, the node id and the initial"
+                + " voters. Run it once, before the node's first start.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  # Format a single-node cluster.",
+            "  varve node format --config node.yaml",
+            "  # Format each node of a larger cluster with the same cluster id.",
+            "  varve node format --config node.yaml --cluster-id q1Sh-9_ISia_zwGINzRvyQ"
+        },
         mixinStandardHelpOptions = true)
 final class FormatCommand implements Callable<Integer> {
 
@@ -31,20 +39,27 @@ final class FormatCommand implements Callable<Integer> {
     @Option(
             names = "--cluster-id",
             paramLabel = "ID",
-            description = "the cluster to join; a new one is made up if absent")
+            description = "The id of the cluster: 22 characters of URL-safe base64, the same on all nodes. Defaults to"
+                    + " the cluster.id setting. If both are absent, a node that is its cluster's only voter"
+                    + " generates a new id.")
     private @Nullable String clusterId;
 
-    @Option(names = "--standalone", description = "the node is the only voter of its cluster (the default)")
+    @Option(
+            names = "--standalone",
+            description = "Require that quorum.voters names a single voter. By default, this node is the only voter.")
     private boolean standalone;
 
     @Option(
             names = "--initial-voters",
             paramLabel = "ID@HOST:PORT:DIRID,...|derived|none",
-            description = "the voters that a new cluster begins with; derived: those in quorum.voters, with directory"
-                    + " ids that every node works out alike (the default); none: this node does not vote")
+            description = "The initial voters of a new cluster. derived (the default) uses the nodes in quorum.voters,"
+                    + " with directory ids that are computed from the cluster id. none formats this node as a"
+                    + " non-voter. A list names 1, 3 or 5 voters with their directory ids.")
     private @Nullable String initialVoters;
 
-    @Option(names = "--ignore-formatted", description = "succeed if the directory is formatted for this node already")
+    @Option(
+            names = "--ignore-formatted",
+            description = "Succeed and keep the existing data if the directory is already formatted for this node.")
     private boolean ignoreFormatted;
 
     @CommandLine.Spec
@@ -80,7 +95,9 @@ final class FormatCommand implements Callable<Integer> {
             return Uuids.fromText(id);
         } catch (IllegalArgumentException e) {
             throw new StartFailure(
-                    Reason.USAGE, "--cluster-id: " + e.getMessage(), "leave --cluster-id out for a new cluster");
+                    Reason.USAGE,
+                    "--cluster-id: " + e.getMessage(),
+                    "omit --cluster-id to generate an id for a new single-voter cluster");
         }
     }
 }

@@ -23,10 +23,10 @@ record InitialVoter(int nodeId, HostPort address, UUID directoryId) {
     /** What the option and {@code --standalone} say together. */
     static Formation formation(@Nullable String option, boolean standalone, QuorumConfig quorum) throws StartFailure {
         if (standalone && option != null) {
-            throw usage("say --standalone or --initial-voters, not both");
+            throw usage("use either --standalone or --initial-voters, not both");
         }
         if (standalone && quorum.voters().size() != 1) {
-            throw usage("--standalone, but quorum.voters names %d nodes"
+            throw usage("--standalone requires a single voter, but quorum.voters names %d nodes"
                     .formatted(quorum.voters().size()));
         }
         if (option == null || option.equals("derived")) {
@@ -41,7 +41,8 @@ record InitialVoter(int nodeId, HostPort address, UUID directoryId) {
         for (String text : option.split(",", -1)) {
             InitialVoter voter = parse(text.strip());
             if (!seen.add(voter.nodeId()) || !seen.add(voter.directoryId())) {
-                throw usage("--initial-voters: '%s' has the node or the directory of another voter".formatted(text));
+                throw usage(
+                        "--initial-voters: '%s' has the same node id or directory id as another voter".formatted(text));
             }
             voters.add(new VoterId(voter.nodeId(), voter.directoryId()));
         }
@@ -56,14 +57,14 @@ record InitialVoter(int nodeId, HostPort address, UUID directoryId) {
         int colon = text.lastIndexOf(':');
         try {
             if (at < 1 || colon < at) {
-                throw new IllegalArgumentException("it is not ID@HOST:PORT:DIRID");
+                throw new IllegalArgumentException("expected ID@HOST:PORT:DIRID");
             }
             return new InitialVoter(
                     Integer.parseInt(text.substring(0, at)),
                     HostPort.parse(text.substring(at + 1, colon)),
                     Uuids.fromText(text.substring(colon + 1)));
         } catch (IllegalArgumentException e) {
-            throw usage("--initial-voters: '%s' is no voter: %s".formatted(text, e.getMessage()));
+            throw usage("--initial-voters: '%s' is not a valid voter: %s".formatted(text, e.getMessage()));
         }
     }
 
@@ -71,7 +72,7 @@ record InitialVoter(int nodeId, HostPort address, UUID directoryId) {
         return new StartFailure(
                 Reason.USAGE,
                 message,
-                "a voter is written ID@HOST:PORT:DIRID, for example 1@127.0.0.1:7173:" + EXAMPLE);
+                "write each voter as ID@HOST:PORT:DIRID, for example 1@127.0.0.1:7173:" + EXAMPLE);
     }
 
     private static final String EXAMPLE = "AAAAAAAAAAAAAAAAAAAAAQ";

@@ -24,7 +24,11 @@ import picocli.CommandLine.Spec;
 /** Exit code 0, or 3 if a directory is not there. */
 @Command(
         name = "list-topics",
-        description = "Lists the topics that have records in the storage directories of one or more nodes. Only reads.",
+        description = "List the topics that have records in the storage directories of one or more nodes. Exits"
+                + " with 3 if a directory does not exist.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve debug list-topics /var/lib/varve", "  varve debug list-topics /mnt/node1 /mnt/node2 -o jsonl"
+        },
         mixinStandardHelpOptions = true)
 final class ListTopics implements Callable<Integer> {
     static final String UNNAMED = "these files lack the names of some topics: add the storage directory or the"
@@ -33,14 +37,16 @@ final class ListTopics implements Callable<Integer> {
     @Parameters(
             paramLabel = "DIR",
             arity = "1..*",
-            description = "A storage directory, or a voter's raft.directory for the names of topics.")
+            description =
+                    "A node's storage directory, or a voter's raft.directory, which supplies missing topic names.")
     private List<Path> directories = List.of();
 
     @Option(
             names = {"-o", "--output"},
             paramLabel = "table|jsonl",
             defaultValue = "table",
-            description = "A table, or one JSON object per topic (default: ${DEFAULT-VALUE}).")
+            description =
+                    "The output format: table, or jsonl for one JSON object per topic (default: ${DEFAULT-VALUE}).")
     private DebugMain.Style style = DebugMain.Style.TABLE;
 
     @Spec

@@ -15,7 +15,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** Entry point of the node process: {@code format}, {@code run}, {@code settings} and {@code recover-quorum}. */
 @Command(
         name = "varve node",
-        description = "Runs a Varve node.",
+        description = "Format, run and recover a Varve node.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(format | run | settings | recover-quorum)",
         subcommands = {FormatCommand.class, RunCommand.class, SettingsCommand.class, RecoverQuorumCommand.class})
@@ -54,7 +54,8 @@ public final class NodeMain implements Runnable {
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "what should the node do? Say format or run");
+        throw new ParameterException(
+                spec.commandLine(), "a command is missing: format, run, settings or recover-quorum");
     }
 
     static int printUsageError(ParameterException e, String[] args) {

@@ -17,9 +17,15 @@ import picocli.CommandLine.Option;
 @Command(
         name = "recover-quorum",
         description = {
-            "Re-forms the metadata quorum from this voter after a majority of the voters lost their disks.",
-            "Stop all nodes first, and run it on one voter only. Changes that this voter has missed are lost."
-                    + " See docs/operations/recovery.md."
+            "Re-form the metadata quorum from this voter after a majority of the voters lost their disks.",
+            "Stop all nodes first, and run this command on one voter only. Metadata changes that this"
+                    + " voter has missed are lost. See docs/operations/recovery.md."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  # See how recent this voter's metadata is and what may be lost.",
+            "  varve node recover-quorum --config node.yaml --dry-run",
+            "  varve node recover-quorum --config node.yaml"
         },
         mixinStandardHelpOptions = true)
 final class RecoverQuorumCommand implements Callable<Integer> {
@@ -27,12 +33,14 @@ final class RecoverQuorumCommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init") // set by picocli
     private ConfigFileOption config;
 
-    @Option(names = "--dry-run", description = "show what this voter has and what may be lost, and recover nothing")
+    @Option(
+            names = "--dry-run",
+            description = "Show this voter's metadata and what may be lost, without recovering the quorum.")
     private boolean dryRun;
 
     @Option(
             names = {"-y", "--yes"},
-            description = "do not ask")
+            description = "Do not ask for confirmation.")
     private boolean yes;
 
     @CommandLine.Spec
@@ -60,7 +68,9 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         Console terminal = System.console();
         if (terminal == null) {
             throw new StartFailure(
-                    Reason.USAGE, "the recovery needs a confirmation, but there is no terminal", "add --yes to do it");
+                    Reason.USAGE,
+                    "the recovery needs a confirmation, but there is no terminal",
+                    "add --yes to confirm it");
         }
         String answer = terminal.readLine("Re-form the quorum from this voter? [y/N] ");
         return answer != null && answer.strip().toLowerCase(Locale.ROOT).matches("y|yes");

@@ -19,7 +19,10 @@ import picocli.CommandLine.Mixin;
 /** {@code varve node run}: runs until SIGTERM or SIGINT, then stops cleanly with exit code 0. */
 @Command(
         name = "run",
-        description = "Runs the node until it is told to stop (SIGTERM).",
+        description = "Run the node in the foreground. SIGTERM or Ctrl-C starts a graceful shutdown. The storage"
+                + " directory must be formatted first with varve node format.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve node run --config node.yaml"},
         mixinStandardHelpOptions = true)
 final class RunCommand implements Callable<Integer> {
 
@@ -55,7 +58,7 @@ final class RunCommand implements Callable<Integer> {
         Runtime.getRuntime().addShutdownHook(hook);
         try {
             while (mustStartAgain(node) && !signalled.get()) {
-                log.warn("the node starts again");
+                log.warn("the node is restarting to rebuild its metadata log");
                 node = ClusterNode.of(loaded);
                 running.set(node);
             }
@@ -107,7 +110,10 @@ final class RunCommand implements Callable<Integer> {
         if (clean) {
             log.info("stopped");
         } else {
-            log.warn("not stopped after {} s, giving up; the next start recovers", STOP_TIMEOUT_SECONDS);
+            log.warn(
+                    "the graceful shutdown did not finish within {} s, so the process exits now; the next start"
+                            + " recovers the logs",
+                    STOP_TIMEOUT_SECONDS);
         }
         NodeLogging.flush();
         Runtime.getRuntime().halt(clean ? 0 : 1);

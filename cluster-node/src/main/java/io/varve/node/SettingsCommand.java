@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 /** {@code varve node settings}: every setting there is. */
 @Command(
         name = "settings",
-        description = "Prints every setting with its default, its range, and who would change it.",
+        description = "List all node settings with their defaults, valid values and descriptions.",
         mixinStandardHelpOptions = true)
 final class SettingsCommand implements Callable<Integer> {
 

@@ -25,16 +25,20 @@ import picocli.CommandLine.Spec;
 /** Exit code 0 if everything is what was written, 1 if not, 3 if there is no such directory. */
 @Command(
         name = "verify",
-        description =
-                "Reads every file of a node's storage directory, or of one log in it, and says which are not what was"
-                        + " written. Only reads; of a node that runs, what is just being written may look torn.",
+        description = "Check every file of a storage directory, or of one partition's log, for corruption. On a"
+                + " running node, a write in progress may be reported as incomplete. Exits with 1 if there are"
+                + " problems, and with 3 if the directory does not exist.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve debug verify /var/lib/varve", "  varve debug verify /var/lib/varve --json"},
         mixinStandardHelpOptions = true)
 final class VerifyDirectory implements Callable<Integer> {
 
-    @Parameters(paramLabel = "DIR", description = "A storage directory, or a log in it, such as logs/TOPIC-0.")
+    @Parameters(
+            paramLabel = "DIR",
+            description = "A storage directory, or a partition's directory in it, such as logs/TOPIC_ID-0.")
     private Path directory = Path.of("");
 
-    @Option(names = "--json", description = "One object for programs instead of lines for people.")
+    @Option(names = "--json", description = "Print the result as one JSON object.")
     private boolean json;
 
     @Spec
@@ -47,7 +51,7 @@ final class VerifyDirectory implements Callable<Integer> {
         if (!Files.isDirectory(directory)) {
             PrintWriter err = spec.commandLine().getErr();
             err.println("error: NO_SUCH_FILE: there is no directory " + directory);
-            err.println("hint: storage.directories of the node's configuration names it");
+            err.println("hint: pass the directory that storage.directories names in the node's configuration");
             err.flush();
             return DebugMain.NOT_FOUND;
         }
@@ -67,8 +71,8 @@ final class VerifyDirectory implements Callable<Integer> {
         if (check.problems() > 0) {
             throw new StartFailure(
                     Reason.DIRECTORY_DAMAGED,
-                    "%s: %d files are not what was written".formatted(directory, check.problems()),
-                    "each line says what becomes of it");
+                    "%s: %d files are damaged".formatted(directory, check.problems()),
+                    "see the remedy that is printed with each finding");
         }
         return 0;
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Looks into files of a node, also while it runs: only reads. */
+/** Read-only access to a node's files for {@code varve debug}, and the file of topic names that a node writes for it. */
 @NullMarked
 package io.varve.node.debug;
 
