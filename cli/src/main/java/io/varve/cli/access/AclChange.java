@@ -28,28 +28,49 @@ abstract class AclChange implements Callable<Integer> {
     @Mixin
     private ConnectionOptions connection = new ConnectionOptions();
 
-    @Parameters(index = "0", paramLabel = "WHO", description = "A user, or * for everybody.")
+    @Parameters(
+            index = "0",
+            paramLabel = "PRINCIPAL",
+            description = "A user name, a certificate subject such as CN=billing, or '*' for all principals.")
     private String who = "";
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "OPERATION", description = "What they do.")
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "OPERATION",
+            description = "The operation: " + AclCommand.OPERATIONS
+                    + ". May be omitted with --produce, --consume or --group.")
     private @Nullable String operation;
 
-    @Parameters(index = "2", arity = "0..1", paramLabel = "THING", description = "What to.")
+    @Parameters(index = "2", arity = "0..1", paramLabel = "RESOURCE", description = AclCommand.RESOURCE_HELP)
     private @Nullable String thing;
 
-    @Option(names = "--from", paramLabel = "ADDRESS", description = "Only when they call from there.")
+    @Option(
+            names = "--from",
+            paramLabel = "ADDRESS",
+            description = "Apply the ACL only to clients that connect from this IP address (default: any address).")
     private String host = "";
 
-    @Option(names = "--produce", paramLabel = "TOPIC", description = "All that producers of this topic need.")
+    @Option(
+            names = "--produce",
+            paramLabel = "TOPIC",
+            description = "Shorthand for write topic:TOPIC, the permission that a producer needs. May be repeated.")
     private List<String> produced = new ArrayList<>();
 
-    @Option(names = "--consume", paramLabel = "TOPIC", description = "All that readers of this topic need.")
+    @Option(
+            names = "--consume",
+            paramLabel = "TOPIC",
+            description = "Shorthand for read topic:TOPIC, the permission that a consumer needs. May be repeated.")
     private List<String> consumed = new ArrayList<>();
 
-    @Option(names = "--group", paramLabel = "GROUP", description = "Be a member of this group.")
+    @Option(
+            names = "--group",
+            paramLabel = "GROUP",
+            description = "Shorthand for read group:GROUP, the permission to join a consumer group and commit"
+                    + " offsets. May be repeated.")
     private List<String> groups = new ArrayList<>();
 
-    @Option(names = "--literal", description = "Take the resource's name exactly as written: a final * is part of it.")
+    @Option(names = "--literal", description = "Treat a final * as part of the resource name instead of as a wildcard.")
     private boolean isLiteral;
 
     AclChange(Console console, boolean allows) {
@@ -57,14 +78,33 @@ abstract class AclChange implements Callable<Integer> {
         this.allows = allows;
     }
 
-    @Command(name = "allow", description = "Let somebody do something.")
+    @Command(
+            name = "allow",
+            description = {
+                "Add ACLs that allow an operation.",
+                "ACLs take effect when the cluster enforces them; see varve acl mode."
+            },
+            footerHeading = "%nExamples:%n",
+            footer = {
+                "  varve acl allow billing --produce orders",
+                "  varve acl allow billing --consume orders --group billing",
+                "  # Allow all topics whose names begin with orders-, from one address.",
+                "  varve acl allow CN=billing read 'topic:orders-*' --from 10.0.0.7"
+            })
     static final class Allow extends AclChange {
         Allow(Console console) {
             super(console, true);
         }
     }
 
-    @Command(name = "deny", description = "Forbid somebody something, whatever else allows it.")
+    @Command(
+            name = "deny",
+            description = {
+                "Add ACLs that deny an operation.",
+                "A deny ACL overrides every allow ACL. ACLs do not apply to super users."
+            },
+            footerHeading = "%nExamples:%n",
+            footer = {"  varve acl deny billing write topic:payments", "  varve acl deny '*' delete 'topic:*'"})
     static final class Deny extends AclChange {
         Deny(Console console) {
             super(console, false);
@@ -75,11 +115,12 @@ abstract class AclChange implements Callable<Integer> {
     public Integer call() {
         if (operation != null && thing == null) {
             throw CommandFailure.usage(
-                    "nothing is said of what " + who + " is to " + operation, "add topic:NAME, group:NAME or cluster");
+                    "no resource is given for the operation " + operation + " of " + who,
+                    "add topic:NAME, group:NAME or cluster");
         }
         if (operation == null && produced.isEmpty() && consumed.isEmpty() && groups.isEmpty()) {
             throw CommandFailure.usage(
-                    "nothing is said of what " + who + " may do",
+                    "no operation is given for " + who,
                     "for example: varve acl allow " + who + " --consume TOPIC --group GROUP");
         }
         acls(new AclInput(List.of()), AclWords.ANY); // Only the principal needs the cluster to be checked.

@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "acl",
         aliases = "acls",
-        description = "Say who may do what.",
+        description = "Manage ACLs (authorization).",
         subcommands = {
             AclChange.Allow.class,
             AclChange.Deny.class,
@@ -24,12 +24,19 @@ import picocli.CommandLine.Spec;
         },
         footer = {
             "",
-            "WHO is the name of a user, or * for everybody. OPERATION is read, write, create, delete, alter, describe,",
-            "describe-configs, alter-configs, cluster-action, idempotent-write or all. THING is topic:NAME, group:NAME,",
-            "transactional-id:NAME or cluster; NAME may end with *, and has no other wildcard. A deny overrides every allow.",
-            "A certificate's WHO is its subject, such as CN=billing,O=Acme, or the line that openssl x509 -subject prints.",
+            "PRINCIPAL is a user name, a certificate subject, or '*' for all principals. Write a"
+                    + " subject as CN=billing,O=Acme, or as openssl x509 -subject prints it.",
+            "OPERATION is " + AclCommand.OPERATIONS + ".",
+            "RESOURCE is topic:NAME, group:NAME, transactional-id:NAME or cluster. A final * in NAME"
+                    + " matches a prefix; there are no other wildcards.",
+            "A deny ACL overrides every allow ACL.",
         })
 public final class AclCommand implements Callable<Integer> {
+    static final String OPERATIONS = "read, write, create, delete, alter, describe, describe-configs, alter-configs,"
+            + " cluster-action, idempotent-write or all";
+    static final String RESOURCE_HELP = "The resource: topic:NAME, group:NAME, transactional-id:NAME or cluster."
+            + " A final * in NAME matches a prefix, as in 'topic:orders-*'.";
+
     @Spec
     private @Nullable CommandSpec spec;
 

@@ -20,7 +20,13 @@ import picocli.CommandLine.Mixin;
 
 @Command(
         name = "denied",
-        description = "Show what was refused on any node since it has started, or would have been if rules counted.")
+        description = {
+            "List the requests that ACLs have denied.",
+            "The list covers every live node since its last start. In observe mode, it shows the"
+                    + " requests that would have been denied."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve acl denied"})
 final class AclDenied implements Callable<Integer> {
     private final Console console;
 

@@ -60,7 +60,7 @@ final class AclInput {
     AccessRule acl(boolean allows, String who, String operation, String thing, String host, boolean isLiteral) {
         AccessRule acl = corrected(allows, who, operation, thing, host, isLiteral);
         problem(acl).ifPresent(cause -> {
-            throw CommandFailure.usage("that ACL for \"" + thing + "\" can never match: " + cause, hint(acl));
+            throw CommandFailure.usage("the ACL for \"" + thing + "\" can never match: " + cause, hint(acl));
         });
         String name = RuleText.who(acl.getPrincipal());
         if (!allows
@@ -91,7 +91,7 @@ final class AclInput {
         AccessRule request = corrected(false, who, operation, thing, host, false);
         problem(request).ifPresent(cause -> {
             throw CommandFailure.usage(
-                    "no client can send that request: " + cause,
+                    "no client can send this request: " + cause,
                     "for example: varve acl test billing read topic:orders");
         });
         if (request.getIsPrefix()) {
@@ -137,8 +137,8 @@ final class AclInput {
         String name = hasPassword(typed) ? typed : normalized(typed);
         AclProblems.ofPrincipal(AclWords.USER + name, this::hasPassword).ifPresent(cause -> {
             throw CommandFailure.usage(
-                    "no client can be \"" + who + "\": " + cause,
-                    "name one user or certificate at a time; `varve user whoami` prints a client's name");
+                    "\"" + who + "\" is not a valid principal: " + cause,
+                    "name one user or certificate at a time; `varve user whoami` prints a client's principal");
         });
         if (!name.equals(typed)) {
             notes.add("the certificate with that subject is known as " + name);
@@ -167,7 +167,7 @@ final class AclInput {
         if (address == null) {
             throw CommandFailure.usage(
                     "\"" + host + "\" is not an IP address",
-                    "--from takes one address in numbers, not a host name or a range");
+                    "give --from one address in numeric form, not a host name or a range");
         }
         return address.getHostAddress();
     }

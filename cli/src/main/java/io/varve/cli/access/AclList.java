@@ -16,7 +16,12 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(name = "list", aliases = "ls", description = "Show all rules, and whether they count.")
+@Command(
+        name = "list",
+        aliases = "ls",
+        description = "List all ACLs and show the ACL mode.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve acl list"})
 final class AclList implements Callable<Integer> {
     private final Console console;
 

@@ -17,9 +17,18 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "mode",
         description = {
-            "Show or change whether rules count, on all nodes at once. Only super users change it.",
-            "off: rules decide nothing. observe: everything passes, and varve acl denied tells what would have been refused.",
-            "enforce: what no rule allows is refused.",
+            "Show or change the ACL mode.",
+                    "The mode applies to all nodes at once, and only a super user can change it.",
+            "off: ACLs are not checked.",
+                    "observe: every request is allowed, and varve acl denied lists those that ACLs would deny.",
+            "enforce: a request is denied unless an ACL allows it.",
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve acl mode",
+            "  # Find missing ACLs before you enforce them.",
+            "  varve acl mode observe",
+            "  varve acl mode enforce"
         })
 final class AclMode implements Callable<Integer> {
     private final Console console;
@@ -27,7 +36,10 @@ final class AclMode implements Callable<Integer> {
     @Mixin
     private ConnectionOptions connection = new ConnectionOptions();
 
-    @Parameters(arity = "0..1", paramLabel = "off|observe|enforce", description = "From now on.")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "off|observe|enforce",
+            description = "The new mode. If omitted, the current mode is shown.")
     private @Nullable Mode wanted;
 
     private enum Mode {
@@ -42,9 +54,10 @@ final class AclMode implements Callable<Integer> {
 
     static String describe(AccessMode mode) {
         return switch (mode) {
-            case ACCESS_MODE_OBSERVE -> "observe: everything passes, and varve acl denied tells what would be refused";
-            case ACCESS_MODE_ENFORCE -> "enforce: what no rule allows is refused";
-            default -> "off: rules decide nothing";
+            case ACCESS_MODE_OBSERVE ->
+                "observe: every request is allowed, and varve acl denied lists those that ACLs would deny";
+            case ACCESS_MODE_ENFORCE -> "enforce: a request is denied unless an ACL allows it";
+            default -> "off: ACLs are not checked";
         };
     }
 

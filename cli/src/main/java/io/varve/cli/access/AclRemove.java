@@ -18,29 +18,43 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "remove", aliases = "rm", description = "Take a rule away: the words of varve acl list.")
+@Command(
+        name = "remove",
+        aliases = "rm",
+        description = {"Remove an ACL.", "Write the ACL as varve acl list prints it."},
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve acl remove allow billing read topic:orders",
+            "  varve acl remove deny billing write 'topic:payments-*' --from 10.0.0.7"
+        })
 final class AclRemove implements Callable<Integer> {
     private final Console console;
 
     @Mixin
     private ConnectionOptions connection = new ConnectionOptions();
 
-    @Parameters(index = "0", paramLabel = "allow|deny", description = "Which of both it is.")
+    @Parameters(index = "0", paramLabel = "allow|deny", description = "The permission type of the ACL.")
     private String kind = "";
 
-    @Parameters(index = "1", paramLabel = "WHO", description = "Whom it names.")
+    @Parameters(
+            index = "1",
+            paramLabel = "PRINCIPAL",
+            description = "The principal of the ACL: a user name, a certificate subject, or '*'.")
     private String who = "";
 
-    @Parameters(index = "2", paramLabel = "OPERATION", description = "What it is about.")
+    @Parameters(index = "2", paramLabel = "OPERATION", description = "The operation: " + AclCommand.OPERATIONS + ".")
     private String operation = "";
 
-    @Parameters(index = "3", paramLabel = "THING", description = "What to.")
+    @Parameters(index = "3", paramLabel = "RESOURCE", description = AclCommand.RESOURCE_HELP)
     private String thing = "";
 
-    @Option(names = "--from", paramLabel = "ADDRESS", description = "The address that it names, if it does.")
+    @Option(
+            names = "--from",
+            paramLabel = "ADDRESS",
+            description = "The IP address of the ACL, if it is restricted to one.")
     private String host = "";
 
-    @Option(names = "--literal", description = "Take the resource's name exactly as written: a final * is part of it.")
+    @Option(names = "--literal", description = "Treat a final * as part of the resource name instead of as a wildcard.")
     private boolean isLiteral;
 
     AclRemove(Console console) {
@@ -51,7 +65,8 @@ final class AclRemove implements Callable<Integer> {
     public Integer call() {
         String word = kind.toLowerCase(Locale.ROOT);
         if (!word.matches("allow|deny")) {
-            throw CommandFailure.usage("\"" + kind + "\" is neither allow nor deny", "varve acl list shows the rules");
+            throw CommandFailure.usage(
+                    "\"" + kind + "\" is neither allow nor deny", "write the ACL as varve acl list prints it");
         }
         AccessRule exact = RuleText.of(word.equals("allow"), who, operation, thing, host, isLiteral);
         try (VarveClient client = connection.client(console)) {
@@ -63,8 +78,8 @@ final class AclRemove implements Callable<Integer> {
                     .orElseThrow(() -> new CommandFailure(
                             ExitStatus.NOT_FOUND,
                             "RESOURCE_NOT_FOUND",
-                            "there is no rule \"" + RuleText.of(exact) + "\"",
-                            "varve acl list shows them"));
+                            "there is no ACL \"" + RuleText.of(exact) + "\"",
+                            "list the ACLs with varve acl list"));
             var request = ChangeRulesRequest.newBuilder().addRemoved(acl).build();
             connection.ask(console, () -> calls.changeRules(request).join());
             console.println("removed: " + RuleText.of(acl));

@@ -22,7 +22,15 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "test",
-        description = "Tell what the rules come to, and by which of them. Exit status 5 if it is not allowed.")
+        description = {
+            "Test whether ACLs allow a request.",
+            "The output names the ACL that decides. The exit code is 5 if the request is denied."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve acl test billing read topic:orders",
+            "  varve acl test CN=billing write topic:orders --from 10.0.0.7"
+        })
 final class AclTest implements Callable<Integer> {
     private final Console console;
 
@@ -32,16 +40,26 @@ final class AclTest implements Callable<Integer> {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    @Parameters(index = "0", paramLabel = "WHO", description = "A user.")
+    @Parameters(
+            index = "0",
+            paramLabel = "PRINCIPAL",
+            description = "A user name, or a certificate subject such as CN=billing.")
     private String who = "";
 
-    @Parameters(index = "1", paramLabel = "OPERATION", description = "What they would do.")
+    @Parameters(index = "1", paramLabel = "OPERATION", description = "The operation: " + AclCommand.OPERATIONS + ".")
     private String operation = "";
 
-    @Parameters(index = "2", paramLabel = "THING", description = "What to.")
+    @Parameters(
+            index = "2",
+            paramLabel = "RESOURCE",
+            description = "The resource: topic:NAME, group:NAME, transactional-id:NAME or cluster.")
     private String thing = "";
 
-    @Option(names = "--from", paramLabel = "ADDRESS", description = "Where they would call from.")
+    @Option(
+            names = "--from",
+            paramLabel = "ADDRESS",
+            description = "The IP address that the client connects from (default: none, so only ACLs for any"
+                    + " address match).")
     private String host = "";
 
     AclTest(Console console) {
@@ -72,8 +90,8 @@ final class AclTest implements Callable<Integer> {
             console.println(ProtoJson.of(answer));
         } else {
             String why = answer.hasRule()
-                    ? "by the rule: " + RuleText.of(answer.getRule())
-                    : answer.getAllowed() ? "as a super user" : "no rule allows it";
+                    ? "by the ACL: " + RuleText.of(answer.getRule())
+                    : answer.getAllowed() ? "as a super user" : "no ACL allows it";
             console.println((answer.getAllowed() ? "yes, " : "no, ") + why);
         }
         return (answer.getAllowed() ? ExitStatus.OK : ExitStatus.DENIED).code();

@@ -15,12 +15,12 @@ final class NewPassword {
     @Option(
             names = "--new-password-file",
             paramLabel = "FILE",
-            description =
-                    "Its first line is the new password (default: VARVE_NEW_PASSWORD_FILE, else VARVE_NEW_PASSWORD, else a prompt).")
+            description = "Read the new password from the first line of this file (default:"
+                    + " VARVE_NEW_PASSWORD_FILE, then VARVE_NEW_PASSWORD, then a prompt).")
     private @Nullable Path file;
 
     List<PasswordVerifier> verifiers(Console console, String name) {
-        String password = LoginOptions.password(console, file, "VARVE_NEW_PASSWORD", "New password of " + name);
+        String password = LoginOptions.password(console, file, "VARVE_NEW_PASSWORD", "New password for " + name);
         return AccessMessages.verifiers(password.toCharArray());
     }
 }

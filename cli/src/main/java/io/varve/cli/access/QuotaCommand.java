@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "quota",
         aliases = "quotas",
-        description = "Say how much users may write and read in a second.",
+        description = "Manage produce and consume quotas.",
         subcommands = {QuotaSet.class, QuotaList.class})
 public final class QuotaCommand implements Callable<Integer> {
 

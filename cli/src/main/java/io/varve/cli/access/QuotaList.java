@@ -14,7 +14,12 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(name = "list", aliases = "ls", description = "Show all quotas.")
+@Command(
+        name = "list",
+        aliases = "ls",
+        description = "List all quotas.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve quota list"})
 final class QuotaList implements Callable<Integer> {
 
     private final Console console;

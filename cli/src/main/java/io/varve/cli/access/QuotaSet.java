@@ -18,7 +18,20 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "set", description = "Keep a user to a rate at each node; past it they are made to wait.")
+@Command(
+        name = "set",
+        description = {
+            "Set the produce or consume quota of a principal.",
+            "The quota applies to each node separately. A client that exceeds it is throttled."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve quota set billing --produce 10MB/s --consume 20MB/s",
+            "  # Set the default quota.",
+            "  varve quota set '*' --produce 5MB/s",
+            "  # Remove a quota.",
+            "  varve quota set billing --produce none --consume none"
+        })
 final class QuotaSet implements Callable<Integer> {
 
     private final Console console;
@@ -26,21 +39,24 @@ final class QuotaSet implements Callable<Integer> {
     @Mixin
     private ConnectionOptions connection = new ConnectionOptions();
 
-    @Parameters(paramLabel = "WHO", description = "A user, or '*' for each who has no quota of their own.")
+    @Parameters(
+            paramLabel = "PRINCIPAL",
+            description = "A user name, a certificate subject, or '*' for the default quota of each principal that"
+                    + " has none of its own.")
     private String who = "";
 
     @Option(
             names = "--produce",
             paramLabel = "RATE",
             converter = Units.PerSecond.class,
-            description = "Such as 10MB/s, or none (default: as before).")
+            description = "The produce quota, such as 10MB/s, or none to remove it (default: unchanged).")
     private @Nullable Long produce;
 
     @Option(
             names = "--consume",
             paramLabel = "RATE",
             converter = Units.PerSecond.class,
-            description = "The same for reading.")
+            description = "The consume quota, such as 10MB/s, or none to remove it (default: unchanged).")
     private @Nullable Long consume;
 
     QuotaSet(Console console) {

@@ -28,8 +28,8 @@ final class RuleText {
         String name = colon < 0 ? "" : thing.substring(colon + 1);
         if (name.isEmpty() && resource != Resource.RESOURCE_CLUSTER) {
             throw CommandFailure.usage(
-                    "\"" + thing + "\" names no " + AclWords.of(resource),
-                    "say which: " + AclWords.of(resource) + ":NAME, or " + AclWords.of(resource) + ":* for all");
+                    "\"" + thing + "\" does not name a " + AclWords.of(resource),
+                    "write " + AclWords.of(resource) + ":NAME, or " + AclWords.of(resource) + ":* for all");
         }
         boolean isPrefix = !isLiteral && name.length() > 1 && name.endsWith(ANY);
         return AccessRule.newBuilder()
@@ -59,8 +59,8 @@ final class RuleText {
                 .filter(o -> o.name().equals("OPERATION_" + wanted))
                 .findFirst()
                 .orElseThrow(() -> CommandFailure.usage(
-                        "\"" + text + "\" is no operation",
-                        "there are "
+                        "\"" + text + "\" is not an operation",
+                        "use one of "
                                 + Arrays.stream(Operation.values())
                                         .filter(o ->
                                                 o != Operation.UNRECOGNIZED && o != Operation.OPERATION_UNSPECIFIED)
@@ -75,8 +75,8 @@ final class RuleText {
                 .filter(r -> r.name().equals("RESOURCE_" + wanted))
                 .findFirst()
                 .orElseThrow(() -> CommandFailure.usage(
-                        "\"" + text + "\" is nothing that rules are for",
-                        "say topic:NAME, group:NAME, transactional-id:NAME or cluster"));
+                        "\"" + text + "\" is not a resource type",
+                        "write topic:NAME, group:NAME, transactional-id:NAME or cluster"));
     }
 
     /** As the commands take it. */

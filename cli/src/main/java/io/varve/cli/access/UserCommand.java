@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "user",
         aliases = "users",
-        description = "Say who can log in.",
+        description = "Manage users and passwords (authentication).",
         subcommands = {UserCreate.class, UserPassword.class, UserList.class, UserDelete.class, UserWhoAmI.class})
 public final class UserCommand implements Callable<Integer> {
     @Spec

@@ -14,7 +14,15 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "create", description = "Make a user. Where rules count they may do nothing yet: varve acl allow.")
+@Command(
+        name = "create",
+        description = {
+            "Create a user.",
+            "When ACLs are enforced, a new user has no permissions until you grant some with varve acl allow."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve user create billing", "  varve user create admin --super --new-password-file admin.password"
+        })
 final class UserCreate implements Callable<Integer> {
     private final Console console;
 
@@ -24,12 +32,12 @@ final class UserCreate implements Callable<Integer> {
     @Mixin
     private NewPassword password = new NewPassword();
 
-    @Parameters(paramLabel = "NAME", description = "Of the user.")
+    @Parameters(paramLabel = "NAME", description = "The user name.")
     private String name = "";
 
     @Option(
             names = "--super",
-            description = "May do everything, whatever the rules say. Only super users and --owner make one.")
+            description = "Create a super user, to which ACLs do not apply. Requires a super user or --owner.")
     private boolean isSuper;
 
     UserCreate(Console console) {

@@ -12,7 +12,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "delete", aliases = "rm", description = "Delete a user, and the rules that name them.")
+@Command(
+        name = "delete",
+        aliases = "rm",
+        description = "Delete a user and the user's ACLs.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve user delete billing", "  varve user delete billing --keep-rules -y"})
 final class UserDelete implements Callable<Integer> {
     private final Console console;
 
@@ -22,10 +27,10 @@ final class UserDelete implements Callable<Integer> {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Parameters(paramLabel = "NAME", description = "Of the user.")
+    @Parameters(paramLabel = "NAME", description = "The user name.")
     private String name = "";
 
-    @Option(names = "--keep-rules", description = "They count for the next user of this name.")
+    @Option(names = "--keep-rules", description = "Keep the user's ACLs. They apply to the next user with this name.")
     private boolean keepRules;
 
     UserDelete(Console console) {
@@ -34,7 +39,7 @@ final class UserDelete implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        String plan = "This deletes the user " + name + (keepRules ? "." : " and the rules that name them.");
+        String plan = "This deletes the user " + name + (keepRules ? "." : " and the user's ACLs.");
         if (!confirmation.given(console, plan)) {
             console.println("nothing was done");
             return ExitStatus.OK.code();

@@ -14,7 +14,12 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(name = "list", aliases = "ls", description = "Show all users.")
+@Command(
+        name = "list",
+        aliases = "ls",
+        description = "List all users.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve user list"})
 final class UserList implements Callable<Integer> {
     private final Console console;
 

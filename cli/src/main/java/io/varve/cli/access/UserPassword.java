@@ -14,7 +14,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "password", description = "Give a user another password; without a name, yourself.")
+@Command(
+        name = "password",
+        description = "Change the password of a user.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  # Change your own password.",
+            "  varve user password",
+            "  varve user password billing --new-password-file billing.password"
+        })
 final class UserPassword implements Callable<Integer> {
     private final Console console;
 
@@ -24,7 +32,10 @@ final class UserPassword implements Callable<Integer> {
     @Mixin
     private NewPassword password = new NewPassword();
 
-    @Parameters(arity = "0..1", paramLabel = "NAME", description = "Of the user.")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "NAME",
+            description = "The user name (default: the user that runs this command).")
     private @Nullable String name;
 
     UserPassword(Console console) {
@@ -45,7 +56,7 @@ final class UserPassword implements Callable<Integer> {
                     .addAllVerifiers(password.verifiers(console, who))
                     .build();
             connection.ask(console, () -> calls.setUser(request).join());
-            console.println("changed the password of " + who + ": the one before is void");
+            console.println("changed the password of " + who + "; the old password is no longer valid");
         }
         return ExitStatus.OK.code();
     }

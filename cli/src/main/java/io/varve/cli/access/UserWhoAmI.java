@@ -11,7 +11,11 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(name = "whoami", description = "Show who the cluster takes you for.")
+@Command(
+        name = "whoami",
+        description = "Show the principal that you are authenticated as.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve user whoami"})
 final class UserWhoAmI implements Callable<Integer> {
     private final Console console;
 

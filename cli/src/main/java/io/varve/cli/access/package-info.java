@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code varve user} and {@code varve acl}: who can log in, and who may do what. */
+/** The {@code varve user}, {@code varve acl} and {@code varve quota} commands, which manage users, ACLs and quotas. */
 @NullMarked
 package io.varve.cli.access;
 

@@ -96,12 +96,15 @@ public final class Authority {
             throw new IOException(CERTIFICATE + " has no certificate in PEM that belongs to " + KEY);
         } catch (NoSuchFileException e) {
             throw new CommandFailure(
-                    ExitStatus.NOT_FOUND, "NO_AUTHORITY", "there is no " + e.getFile(), "varve cert ca makes it");
+                    ExitStatus.NOT_FOUND,
+                    "NO_AUTHORITY",
+                    "the file " + e.getFile() + " does not exist",
+                    "create the CA with varve cert ca");
         } catch (IOException e) {
             throw new CommandFailure(
                     ExitStatus.FAILURE,
                     "CERTIFICATE_UNUSABLE",
-                    "the authority in " + directory + " cannot be used: " + e.getMessage(),
+                    "the CA in " + directory + " cannot be used: " + e.getMessage(),
                     "ca.crt and ca.key must be the certificate and the key of one CA, both in PEM");
         }
     }
@@ -197,7 +200,7 @@ public final class Authority {
             generator.initialize(new ECGenParameterSpec("secp256r1"));
             return generator.generateKeyPair();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no P-256", e);
+            throw new IllegalStateException("this Java runtime does not support the P-256 curve", e);
         }
     }
 
@@ -224,8 +227,8 @@ public final class Authority {
             throw new CommandFailure(
                     ExitStatus.FAILURE,
                     "CERTIFICATE_UNUSABLE",
-                    "the authority's key cannot sign: " + e.getMessage(),
-                    "it must be an RSA or an EC key");
+                    "the CA's key cannot sign: " + e.getMessage(),
+                    "use a CA with an RSA or an EC key");
         }
     }
 }

@@ -12,7 +12,8 @@ final class AuthorityOption {
             names = "--dir",
             paramLabel = "DIR",
             defaultValue = Authority.DIRECTORY,
-            description = "Where ca.crt and ca.key are, and the new files go, too (default: ${DEFAULT-VALUE}).")
+            description = "The directory that contains ca.crt and ca.key. The new files are written to a"
+                    + " subdirectory of it (default: ${DEFAULT-VALUE}).")
     private Path directory = Path.of(Authority.DIRECTORY);
 
     Authority open(Console console) {

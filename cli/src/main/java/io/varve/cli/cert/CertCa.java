@@ -11,9 +11,12 @@ import picocli.CommandLine.Option;
 @Command(
         name = "ca",
         description = {
-            "Make the authority of a cluster: ca.crt, which clients and nodes get, and ca.key, which signs the nodes' certificates.",
-            "It is valid for ten years."
-        })
+            "Create a certificate authority (CA) for a cluster.",
+            "The command writes ca.crt, which every node and client needs, and ca.key, which signs"
+                    + " certificates. The CA is valid for ten years."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve cert ca", "  varve cert ca --dir production-ca"})
 final class CertCa implements Callable<Integer> {
     private final Console console;
 
@@ -21,7 +24,7 @@ final class CertCa implements Callable<Integer> {
             names = "--dir",
             paramLabel = "DIR",
             defaultValue = Authority.DIRECTORY,
-            description = "Where it goes (default: ${DEFAULT-VALUE}).")
+            description = "The directory to write ca.crt and ca.key to (default: ${DEFAULT-VALUE}).")
     private Path directory = Path.of(Authority.DIRECTORY);
 
     CertCa(Console console) {
@@ -32,7 +35,8 @@ final class CertCa implements Callable<Integer> {
     public Integer call() {
         Authority.create(directory);
         console.println(directory.resolve(Authority.CERTIFICATE) + "  for every node and client");
-        console.println(directory.resolve(Authority.KEY) + "  signs certificates: keep it here, and give it to nobody");
+        console.println(directory.resolve(Authority.KEY)
+                + "  signs certificates: keep it secret, and do not copy it to nodes or clients");
         console.println("next: varve cert node 1 --names HOST,...");
         return ExitStatus.OK.code();
     }

@@ -9,7 +9,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "client", description = "Make a key and a certificate that a program logs in with, valid for a year.")
+@Command(
+        name = "client",
+        description = {"Create a key and a client certificate for mTLS.", "The certificate is valid for one year."},
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve cert client billing"})
 final class CertClient implements Callable<Integer> {
 
     private final Console console;
@@ -17,7 +21,9 @@ final class CertClient implements Callable<Integer> {
     @Mixin
     private AuthorityOption authority = new AuthorityOption();
 
-    @Parameters(paramLabel = "NAME", description = "Rules know it as CN=NAME.")
+    @Parameters(
+            paramLabel = "NAME",
+            description = "The client's name: up to 64 letters, digits and . _ @ -. Its principal in ACLs is CN=NAME.")
     private String name = "";
 
     CertClient(Console console) {

@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "cert",
         aliases = "certs",
-        description = "Make, look at and revoke certificates of nodes and clients.",
+        description = "Create, inspect and revoke TLS certificates.",
         subcommands = {
             CertCa.class,
             CertNode.class,

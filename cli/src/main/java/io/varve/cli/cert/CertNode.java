@@ -11,11 +11,15 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "node", description = "Make a key and a certificate for a node, valid for a year.")
+@Command(
+        name = "node",
+        description = {"Create a key and a certificate for a node.", "The certificate is valid for one year."},
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve cert node 1 --names log-1.example,10.0.0.1"})
 final class CertNode implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(paramLabel = "ID", description = "The node's number.")
+    @Parameters(paramLabel = "ID", description = "The node id.")
     private int id;
 
     @Option(
@@ -23,8 +27,9 @@ final class CertNode implements Callable<Integer> {
             paramLabel = "HOST",
             required = true,
             split = ",",
-            description =
-                    "Every name and address by which clients and other nodes reach it, as in advertised of its listeners, peer.advertised and quorum.voters.")
+            description = "Every host name and IP address at which clients and other nodes reach the node,"
+                    + " separated by commas. Include those in the advertised addresses of its listeners, in"
+                    + " peer.advertised and in quorum.voters.")
     private List<String> names = List.of();
 
     @Mixin

@@ -14,26 +14,33 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "request",
-        description = "Make a key where it is needed, and a request for varve cert sign: no key travels.")
+        description = {
+            "Create a key and a certificate signing request (CSR).",
+            "Run this on the machine that will use the key, so that the key is never copied. Then"
+                    + " sign the request with varve cert sign."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve cert request 3 --names log-3.example,10.0.0.3", "  varve cert request billing"})
 final class CertRequest implements Callable<Integer> {
 
     private final Console console;
 
-    @Parameters(paramLabel = "ID|NAME", description = "The number of a node, or the name of a client.")
+    @Parameters(paramLabel = "ID|NAME", description = "A node id, or the name of a client.")
     private String who = "";
 
     @Option(
             names = "--names",
             paramLabel = "HOST",
             split = ",",
-            description = "Of a node: every name and address by which it is reached.")
+            description = "Every host name and IP address of the node, separated by commas. Required for a node;"
+                    + " not allowed for a client.")
     private List<String> names = new ArrayList<>();
 
     @Option(
             names = "--dir",
             paramLabel = "DIR",
             defaultValue = "tls",
-            description = "Where tls.key and tls.csr go (default: ${DEFAULT-VALUE}).")
+            description = "The directory to write tls.key and tls.csr to (default: ${DEFAULT-VALUE}).")
     private Path directory = Path.of("tls");
 
     CertRequest(Console console) {
@@ -46,13 +53,14 @@ final class CertRequest implements Callable<Integer> {
         if (isNode == names.isEmpty()) {
             throw CommandFailure.usage(
                     isNode
-                            ? "node " + who + " has no --names"
-                            : "--names is for nodes, and " + who + " is no number of one",
-                    "varve cert request 3 --names db3,10.0.0.3, or varve cert request billing");
+                            ? "a request for node " + who + " needs --names"
+                            : "--names is only for nodes, and " + who + " is not a node id",
+                    "for example: varve cert request 3 --names db3,10.0.0.3, or varve cert request billing");
         }
         Path request =
                 Authority.request(isNode ? Subject.node(Integer.parseInt(who), names) : Subject.client(who), directory);
-        console.println("take " + request + " to where ca.key is, for varve cert sign; tls.key stays here");
+        console.println("copy " + request
+                + " to the machine that has ca.key, and sign it with varve cert sign; keep tls.key here");
         return ExitStatus.OK.code();
     }
 }

@@ -17,7 +17,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "revoke", description = "Have all nodes refuse a certificate, for good, and end what it has opened.")
+@Command(
+        name = "revoke",
+        description = {
+            "Revoke a certificate permanently.",
+            "All nodes reject the certificate from then on, and close the streams that were opened with it."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve cert revoke 5f3a9c0e7b1d4286a0c4e8f2b6d91735"})
 final class CertRevoke implements Callable<Integer> {
 
     private final Console console;
@@ -28,7 +35,10 @@ final class CertRevoke implements Callable<Integer> {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Parameters(paramLabel = "SERIAL", description = "Hexadecimal, as varve cert or openssl x509 -serial print it.")
+    @Parameters(
+            paramLabel = "SERIAL",
+            description = "The certificate's serial number in hexadecimal, as varve cert status or openssl x509"
+                    + " -serial prints it.")
     private String given = "";
 
     CertRevoke(Console console) {
@@ -42,9 +52,10 @@ final class CertRevoke implements Callable<Integer> {
             AccessMessages calls = AdminMessages.of(client).securityMessages();
             String whose = connection.ask(console, () -> calls.certificates().join()).getNodesList().stream()
                     .filter(node -> node.getSerial().equals(serial))
-                    .map(node -> " Node " + node.getNodeId() + " shows it, and is refused until it has another one.")
+                    .map(node -> " Node " + node.getNodeId()
+                            + " uses this certificate, and will be rejected until it has a new one.")
                     .collect(Collectors.joining());
-            if (confirmation.given(console, "This revokes the certificate " + serial + " for good." + whose)) {
+            if (confirmation.given(console, "This permanently revokes the certificate " + serial + "." + whose)) {
                 connection.ask(console, () -> calls.revoke(serial).join());
                 console.println("revoked " + serial);
             } else {
@@ -58,8 +69,8 @@ final class CertRevoke implements Callable<Integer> {
         String digits = text.strip().replaceFirst("(?i)^(serial=|0x)", "").replaceAll("[: ]", "");
         if (!digits.matches("\\p{XDigit}+")) {
             throw CommandFailure.usage(
-                    "'" + text + "' is no serial number",
-                    "openssl x509 -noout -serial -in tls.crt prints that of a file");
+                    "'" + text + "' is not a hexadecimal serial number",
+                    "print a certificate's serial number with openssl x509 -noout -serial -in tls.crt");
         }
         return new BigInteger(digits, 16).toString(16);
     }

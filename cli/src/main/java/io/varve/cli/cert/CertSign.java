@@ -21,7 +21,13 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "sign",
-        description = "Make the certificate that a request asks for, valid for a year. Says for whom, and asks.")
+        description = {
+            "Sign a certificate signing request (CSR).",
+            "The command shows the node or client that the request names, and asks for confirmation."
+                    + " The certificate is valid for one year."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve cert sign tls.csr"})
 final class CertSign implements Callable<Integer> {
 
     private final Console console;
@@ -32,7 +38,7 @@ final class CertSign implements Callable<Integer> {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Parameters(paramLabel = "FILE", description = "What varve cert request or openssl req has made.")
+    @Parameters(paramLabel = "FILE", description = "The request in PEM format, from varve cert request or openssl req.")
     private Path file = Path.of("");
 
     CertSign(Console console) {
@@ -46,7 +52,7 @@ final class CertSign implements Callable<Integer> {
         try {
             var requests = PemInput.read(file).all(PKCS10CertificationRequest.class);
             if (requests.isEmpty()) {
-                throw unusable(file + " is no request for a certificate, or a damaged one");
+                throw unusable(file + " is not a certificate signing request, or is damaged");
             }
             if (requests.size() > 1) {
                 throw CommandFailure.usage(
@@ -62,13 +68,14 @@ final class CertSign implements Callable<Integer> {
             throw unusable("there is no file " + file);
         } catch (IOException | OperatorCreationException | PKCSException | IllegalStateException e) {
 
-            throw unusable(file + " is no request for a certificate, or a damaged one");
+            throw unusable(file + " is not a certificate signing request, or is damaged");
         }
         Authority signer = authority.open(console);
-        if (confirmation.given(console, "Whoever made " + file + " comes in as " + subject + ".")) {
+        if (confirmation.given(
+                console, "The holder of the key for " + file + " will be authenticated as " + subject + ".")) {
             String serial = signer.sign(subject, key, authority.place(subject));
             console.println(authority.place(subject) + " has tls.crt and ca.crt for " + subject + ", serial number "
-                    + serial + ": put them beside its tls.key");
+                    + serial + ": copy them to the directory that has its tls.key");
         } else {
             console.println("nothing was done");
         }
@@ -76,6 +83,6 @@ final class CertSign implements Callable<Integer> {
     }
 
     private static CommandFailure unusable(String why) {
-        return CommandFailure.usage(why, "varve cert request makes one");
+        return CommandFailure.usage(why, "create a request with varve cert request");
     }
 }

@@ -22,7 +22,14 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(name = "status", description = "Show what each node has and trusts, and which step is safe next.")
+@Command(
+        name = "status",
+        description = {
+            "Show each node's certificate and trusted CAs.",
+            "The last line names the next safe step for enabling TLS between nodes or for replacing the CA."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve cert status"})
 final class CertStatus implements Callable<Integer> {
 
     private static final int DAYS_WITH_TIME = 7;
@@ -79,7 +86,7 @@ final class CertStatus implements Callable<Integer> {
 
     static String nextStep(List<NodeCertificate> nodes) {
         if (nodes.stream().anyMatch(node -> !node.getProblem().isEmpty())) {
-            return "not safe to go on: see to the nodes above first";
+            return "not safe to continue: fix the problems listed above first";
         }
         Set<String> issuers =
                 nodes.stream().map(NodeCertificate::getIssuer).collect(Collectors.toCollection(TreeSet::new));
@@ -88,25 +95,27 @@ final class CertStatus implements Callable<Integer> {
         for (NodeCertificate node : nodes) {
             for (String authority : known) {
                 if (!node.getTrustedList().contains(authority)) {
-                    return "not safe to go on: \"" + authority
-                            + "\" is known to other nodes, and not in the ca.crt of node " + node.getNodeId();
+                    return "not safe to continue: other nodes use or trust \"" + authority
+                            + "\", but it is not in the ca.crt of node " + node.getNodeId();
                 }
             }
         }
         if (issuers.size() > 1) {
-            return "all nodes trust " + quoted(issuers) + "; keep both until all have a certificate of the same one";
+            return "all nodes trust " + quoted(issuers)
+                    + "; keep both CAs until all nodes have certificates from the same one";
         }
         known.removeAll(issuers);
         if (!known.isEmpty()) {
             return "all nodes trust " + quoted(known)
-                    + " and none shows it: safe to issue by it if it is new, or to take it out if it is old, once clients are as far";
+                    + " and no node uses it: safe to issue certificates with it if it is new, or to remove it"
+                    + " if it is old, once the clients have reached the same step";
         }
         if (nodes.stream().anyMatch(node -> node.getPeerTls().equals("plain"))) {
             return "safe to restart with peer.tls: mixed";
         }
         return nodes.stream().anyMatch(node -> node.getPeerTls().equals("mixed"))
                 ? "safe to restart with peer.tls: strict"
-                : "all nodes speak TLS with each other, by one authority";
+                : "all nodes use TLS with each other, with certificates from one CA";
     }
 
     private static String quoted(Set<String> names) {

@@ -67,6 +67,6 @@ record PemInput(Path file, List<Object> objects) {
                 encrypted || objects.isEmpty()
                         ? "put a plain PEM copy in its place: openssl pkey -in %1$s -out %2$s && mv %1$s %3$s && mv %2$s %1$s"
                                 .formatted(key, plain, original)
-                        : "it must be the key of ca.crt");
+                        : "replace it with the private key of ca.crt");
     }
 }

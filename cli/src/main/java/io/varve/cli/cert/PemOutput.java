@@ -41,7 +41,7 @@ final class PemOutput {
                 ? new CommandFailure(
                         ExitStatus.CONFLICT,
                         "FILE_EXISTS",
-                        exists.getFile() + " is there already, and may be in use",
+                        exists.getFile() + " already exists, and may be in use",
                         "move it away, or choose another --dir")
                 : new CommandFailure(
                         ExitStatus.FAILURE, "IO_ERROR", directory + " cannot be written: " + e.getMessage(), "");

@@ -35,7 +35,8 @@ public record Subject(String name, int node, List<String> hosts) {
 
     public static Subject node(int id, List<String> hosts) {
         if (id < 1) {
-            throw CommandFailure.usage("nodes are numbered from 1 on, but this is " + id, "varve broker list has them");
+            throw CommandFailure.usage(
+                    "node ids begin at 1, but the id is " + id, "list the node ids with varve broker list");
         }
         return new Subject(
                 "varve node " + id, id, hosts.stream().map(Subject::host).toList());
@@ -44,8 +45,8 @@ public record Subject(String name, int node, List<String> hosts) {
     static Subject client(String name) {
         if (!name.matches("[\\p{L}\\d][\\p{L}\\d._@-]{0,63}")) {
             throw CommandFailure.usage(
-                    "'" + name + "' cannot be the name in a client's certificate",
-                    "up to 64 letters, digits and . _ @ -");
+                    "'" + name + "' is not a valid name for a client certificate",
+                    "use up to 64 letters, digits and . _ @ -");
         }
         return new Subject(name, 0, List.of());
     }
@@ -81,8 +82,8 @@ public record Subject(String name, int node, List<String> hosts) {
         String host = text.strip().replaceAll("^\\[|]$", "");
         if (!IPAddress.isValid(host) && !HOST.matcher(host).matches()) {
             throw CommandFailure.usage(
-                    "'" + text + "' is no name of a host",
-                    "names and addresses alone, without a port: log-1.example,10.0.0.1");
+                    "'" + text + "' is not a host name or an IP address",
+                    "write host names and addresses without a port: log-1.example,10.0.0.1");
         }
         return host;
     }

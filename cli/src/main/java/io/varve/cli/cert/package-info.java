@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code varve cert}: certificates for listeners with TLS. */
+/**
+ * The {@code varve cert} commands, which create a CA, and issue, inspect and revoke the certificates of nodes and
+ * clients.
+ */
 @NullMarked
 package io.varve.cli.cert;
 

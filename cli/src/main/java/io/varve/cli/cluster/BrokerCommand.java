@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "broker",
         aliases = "brokers",
-        description = "Show the nodes, and take them out.",
+        description = "List, drain and decommission nodes.",
         subcommands = {BrokerList.class, BrokerDrain.class, BrokerRemove.class})
 public final class BrokerCommand implements Callable<Integer> {
     @Spec

@@ -14,19 +14,23 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "drain",
-        description =
-                "Let other nodes lead what a node leads, as before maintenance. It goes on as a follower, and leads"
-                        + " again after its next start.")
+        description = {
+            "Move partition leadership off a node.",
+            "Use this before maintenance. The node keeps its replicas as a follower, and can be a"
+                    + " leader again after its next start."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve broker drain 3", "  varve broker drain 3 --undo"})
 final class BrokerDrain implements Callable<Integer> {
     private final Console console;
 
     @Mixin
     private ConnectionOptions connection = new ConnectionOptions();
 
-    @Parameters(paramLabel = "ID", description = "The node.")
+    @Parameters(paramLabel = "ID", description = "The node id.")
     private int id;
 
-    @Option(names = "--undo", description = "Let it lead again now.")
+    @Option(names = "--undo", description = "Allow the node to be a leader again without a restart.")
     private boolean undo;
 
     BrokerDrain(Console console) {
@@ -39,16 +43,17 @@ final class BrokerDrain implements Callable<Integer> {
             NodeWatch nodes = new NodeWatch(console, connection, client);
             nodes.setDuty(id, undo ? NodeDuty.NODE_DUTY_ALL : NodeDuty.NODE_DUTY_FOLLOW);
             if (undo) {
-                console.println("node " + id + " may lead again; its partitions come back to it within two minutes");
+                console.println(
+                        "node " + id + " may lead again; it regains its preferred partitions within two minutes");
                 return ExitStatus.OK.code();
             }
             int left = nodes.awaitFewestLeaders(id);
             console.println(
                     left == 0
-                            ? "node " + id + " leads nothing any more"
+                            ? "node " + id + " no longer leads any partition"
                             : "node " + id + " still leads " + left
-                                    + " partitions, which no other node has in sync: varve"
-                                    + " partition list --leader " + id);
+                                    + " partitions that have no other in-sync replica: varve partition list --leader "
+                                    + id);
             return ExitStatus.OK.code();
         }
     }

@@ -22,8 +22,9 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "list",
         aliases = "ls",
-        description = "Show the nodes and what each of them does.",
-        footer = {"", StaleMetadataWarning.HELP})
+        description = {"List the nodes with their status, replicas and disk space.", StaleMetadataWarning.HELP},
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve broker list"})
 final class BrokerList implements Callable<Integer> {
     private final Console console;
 

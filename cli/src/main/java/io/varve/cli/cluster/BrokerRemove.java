@@ -30,11 +30,15 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "remove",
-        footer = "With TLS between nodes, revoke the node's certificate afterwards: varve cert revoke SERIAL.",
         description = {
-            "Take a node out for good: move what it holds to the others, and forget it when it was stopped.",
-            "May be run again after it was interrupted, and goes on.",
-        })
+            "Decommission a node.",
+            "The command moves the node's replicas to other nodes, waits for you to stop the node,"
+                    + " and then unregisters it. If the command is interrupted, run it again to continue.",
+            "A voter must leave the metadata quorum first; see varve quorum replace. With TLS"
+                    + " between nodes, revoke the node's certificate afterwards with varve cert revoke SERIAL.",
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve broker remove 4 --throttle 50MB/s", "  varve broker remove 4 --undo"})
 final class BrokerRemove implements Callable<Integer> {
     private final Console console;
 
@@ -47,10 +51,10 @@ final class BrokerRemove implements Callable<Integer> {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Parameters(paramLabel = "ID", description = "The node.")
+    @Parameters(paramLabel = "ID", description = "The node id.")
     private int id;
 
-    @Option(names = "--undo", description = "Keep it after all: it gets replicas again.")
+    @Option(names = "--undo", description = "Cancel the decommission, so that the node can be assigned replicas again.")
     private boolean undo;
 
     BrokerRemove(Console console) {
@@ -63,7 +67,8 @@ final class BrokerRemove implements Callable<Integer> {
             NodeWatch nodes = new NodeWatch(console, connection, client);
             if (undo) {
                 nodes.setDuty(id, NodeDuty.NODE_DUTY_ALL);
-                console.println("node " + id + " stays; varve reassign plan shows what to move back to it");
+                console.println("node " + id
+                        + " stays in the cluster; varve reassign plan shows which replicas to move back to it");
                 return ExitStatus.OK.code();
             }
             Optional<NodeListing> before = nodes.node(id);
@@ -71,13 +76,15 @@ final class BrokerRemove implements Callable<Integer> {
                 throw new CommandFailure(
                         ExitStatus.CONFLICT,
                         "INVALID_REQUEST",
-                        "node " + id + " has a vote in the metadata quorum",
+                        "node " + id + " is a voter in the metadata quorum",
                         RemovalAdvice.forVoter(id, nodes.nodes()));
             }
             plan(client); // nothing is done if not everything can leave
             int held = before.map(NodeListing::getReplicas).orElse(0);
             if (!confirmation.given(
-                    console, "This moves " + held + " partitions off node " + id + " and then forgets it.")) {
+                    console,
+                    "This moves " + held + " partitions off node " + id
+                            + " and then removes the node from the cluster.")) {
                 console.println("nothing was done");
                 return ExitStatus.OK.code();
             }
@@ -88,10 +95,10 @@ final class BrokerRemove implements Callable<Integer> {
                 return moved;
             }
             nodes.await(
-                    "node " + id + " to be stopped: it holds nothing any more",
+                    "node " + id + " to be stopped (it no longer hosts any replica)",
                     id,
                     node -> node.isEmpty() || node.get().getStatus() == NodeStatus.NODE_STATUS_FENCED,
-                    "stop it, then run again: varve broker remove " + id);
+                    "stop the node, then run the command again: varve broker remove " + id);
             if (nodes.node(id).isPresent()) {
                 connection.ask(
                         console,
@@ -100,7 +107,7 @@ final class BrokerRemove implements Callable<Integer> {
                                 .removeNode(id)
                                 .join());
             }
-            console.println("node " + id + " is gone");
+            console.println("node " + id + " was removed from the cluster");
             revocation.ifPresent(advice -> console.err().println("note: " + advice));
             return ExitStatus.OK.code();
         }
@@ -155,9 +162,9 @@ final class BrokerRemove implements Callable<Integer> {
             throw new CommandFailure(
                     ExitStatus.CONFLICT,
                     "INVALID_REPLICATION_FACTOR",
-                    plan.getProblemsCount() + " partitions cannot leave node " + id + ": "
+                    plan.getProblemsCount() + " partitions cannot be moved off node " + id + ": "
                             + plan.getProblems(0).getMessage(),
-                    "add a node first, or lower their replicas: varve reassign apply --replicas N");
+                    "add a node first, or lower their replication factor: varve reassign apply --replicas N");
         }
         return plan;
     }

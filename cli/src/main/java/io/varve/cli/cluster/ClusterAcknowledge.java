@@ -29,7 +29,16 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "acknowledge",
         aliases = "ack",
-        description = "Clear the data-loss notices that unclean elections have left. Without arguments, list them.")
+        description = {
+            "List or clear the data-loss notices of unclean leader elections.",
+            "Without arguments, the command lists the notices."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve cluster acknowledge",
+            "  varve cluster acknowledge orders/0",
+            "  varve cluster acknowledge --all"
+        })
 final class ClusterAcknowledge implements Callable<Integer> {
     private final Console console;
 
@@ -43,7 +52,7 @@ final class ClusterAcknowledge implements Callable<Integer> {
             paramLabel = "TOPIC[/PARTITION]",
             arity = "0..*",
             converter = PartitionName.Converter.class,
-            description = "Partitions, or topics for all of their partitions.")
+            description = "The partitions whose notices to clear. A topic name selects all of its partitions.")
     private List<PartitionName> names = List.of();
 
     @Option(names = "--all", description = "Clear every data-loss notice.")

@@ -30,13 +30,18 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "restart",
-        description = "Restart the nodes one after the other, and wait between them until all is well: clients go on.",
+        description = {
+            "Perform a rolling restart of all nodes.",
+            "The command restarts one node at a time, the active controller last, and waits up to 10"
+                    + " minutes for the cluster to be healthy before and after each restart. Clients keep running."
+        },
+        footerHeading = "%nExamples:%n",
         footer = {
-            "",
-            "Elsewhere than on this machine, with a command that restarts one node and ends when it has begun:",
+            "  # Restart the nodes of varve local.",
+            "  varve cluster restart",
             "  varve cluster restart --with 'docker compose restart varve-{}'",
             "  varve cluster restart --with 'ssh log-{} sudo systemctl restart varve'",
-            "  varve cluster restart --with 'kubectl delete pod varve-{}'",
+            "  varve cluster restart --with 'kubectl delete pod varve-{}'"
         })
 final class ClusterRestart implements Callable<Integer> {
     private static final Duration LIMIT = Duration.ofMinutes(10);
@@ -51,14 +56,15 @@ final class ClusterRestart implements Callable<Integer> {
     @Option(
             names = "--with",
             paramLabel = "COMMAND",
-            description = "Restarts one node, for sh; {} is its number (default: the nodes are those of varve local).")
+            description = "A shell command that restarts one node and exits once the restart has begun. {} is"
+                    + " replaced with the node id (default: restart the nodes of varve local).")
     private @Nullable String command;
 
     @Option(
             names = "--dir",
             paramLabel = "DIR",
             defaultValue = LocalNodes.DEFAULT,
-            description = "Of varve local (default: ${DEFAULT-VALUE}).")
+            description = "The directory of the local cluster, used without --with (default: ${DEFAULT-VALUE}).")
     private Path directory = LocalNodes.DEFAULT_DIRECTORY;
 
     ClusterRestart(Console console) {
@@ -80,7 +86,7 @@ final class ClusterRestart implements Callable<Integer> {
                 long beganNanos = System.nanoTime();
                 restart(node.getId());
                 awaitHealth(nodes, Optional.of(node));
-                console.println("node " + node.getId() + " was restarted, and all is well after "
+                console.println("node " + node.getId() + " was restarted, and the cluster is healthy after "
                         + Units.seconds((System.nanoTime() - beganNanos) / 1e9));
             }
         }
@@ -102,16 +108,17 @@ final class ClusterRestart implements Callable<Integer> {
             throw new CommandFailure(
                     ExitStatus.FAILURE,
                     "COMMAND_FAILED",
-                    "'" + line + "' ended with " + code + "; the nodes after node " + id + " were not restarted",
-                    "the cluster goes on; say the same again when it works");
+                    "'" + line + "' exited with code " + code + "; the nodes after node " + id + " were not restarted",
+                    "fix the --with command and run the rolling restart again, which begins at the first"
+                            + " node; the other nodes keep running");
         }
     }
 
     /** @param restarted a node as it was before; it has to have registered again */
     private void awaitHealth(NodeWatch nodes, Optional<NodeListing> restarted) {
         String what = restarted
-                .map(node -> "node " + node.getId() + " to be back, and all to be well")
-                .orElse("all to be well");
+                .map(node -> "node " + node.getId() + " to rejoin and the cluster to be healthy")
+                .orElse("the cluster to be healthy");
         String wrong = "";
         String told = "";
         try (LongWait wait = LongWait.of(console, what, LIMIT)) {
@@ -141,7 +148,8 @@ final class ClusterRestart implements Callable<Integer> {
                             "REQUEST_TIMED_OUT",
                             "waited " + Units.span(wait.limit().toMillis()) + " for " + what
                                     + (wrong.isEmpty() ? "" : "; " + wrong),
-                            "no other node was touched; varve why tells more, and the same command goes on");
+                            "find the cause with varve why, then run the rolling restart again, which begins at the"
+                                    + " first node; no further node was restarted");
                 }
                 wait.tick();
                 LockSupport.parkNanos(LOOK_NANOS);

@@ -17,8 +17,12 @@ import picocli.CommandLine.Mixin;
 
 @Command(
         name = "status",
-        description = "Show the cluster with its nodes, and what is wrong with it.",
-        footer = {"", "Exit code 10: the cluster answers and is not healthy."})
+        description = {
+            "Show the cluster's health and its nodes.",
+            "The exit code is 10 if the cluster responds but is not healthy."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve cluster status", "  varve cluster status --watch=5s"})
 final class ClusterStatus implements Callable<Integer> {
     private final Console console;
 

@@ -15,9 +15,13 @@ import picocli.CommandLine.Mixin;
 
 @Command(
         name = "upgrade",
-        description =
-                "End an upgrade: let the cluster use what only the new release understands. To be run when every node"
-                        + " runs it.")
+        description = {
+            "Finalize an upgrade by raising the feature level.",
+            "Run this when every node runs the new release. It enables the features that need that"
+                    + " release. Afterwards, no node can be downgraded."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve cluster upgrade"})
 final class ClusterUpgrade implements Callable<Integer> {
     private final Console console;
 
@@ -40,15 +44,14 @@ final class ClusterUpgrade implements Callable<Integer> {
             int now = cluster.getFeatureLevel();
             int possible = cluster.getCommonFeatureLevel();
             if (possible > 0 && possible <= now) {
-                console.println(
-                        "the cluster uses feature level " + now + ", the highest that all its nodes understand");
+                console.println("the cluster uses feature level " + now + ", the highest that all its nodes support");
                 return ExitStatus.OK.code();
             }
             if (possible > 0
                     && !confirmation.given(
                             console,
-                            "This raises the feature level from " + now + " to " + possible
-                                    + " for good: no node can go back to the release before.")) {
+                            "This permanently raises the feature level from " + now + " to " + possible
+                                    + ": no node can be downgraded to the previous release.")) {
                 console.println("nothing was done");
                 return ExitStatus.OK.code();
             }

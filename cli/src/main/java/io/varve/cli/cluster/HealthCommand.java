@@ -17,8 +17,17 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "health",
-        description = "Tell whether all is well, and if not, what is wrong and what to do.",
-        footer = {"", "Exit code 10: the cluster answers and is not healthy."})
+        description = {
+            "Check the cluster's health.",
+            "Each problem is listed with the next step to take. The exit code is 10 if the cluster"
+                    + " responds but is not healthy."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve cluster health",
+            "  # Wait until the cluster is healthy.",
+            "  varve cluster health --watch --exit-when-healthy"
+        })
 final class HealthCommand implements Callable<Integer> {
     private final Console console;
 
@@ -31,7 +40,7 @@ final class HealthCommand implements Callable<Integer> {
     @Mixin
     private WatchOptions watch = new WatchOptions();
 
-    @Option(names = "--exit-when-healthy", description = "End a --watch as soon as all is well.")
+    @Option(names = "--exit-when-healthy", description = "With --watch, exit as soon as the cluster is healthy.")
     private boolean exitWhenHealthy;
 
     HealthCommand(Console console) {

@@ -58,7 +58,8 @@ final class NodeWatch {
     /** Returns how many partitions the node leads when that gets no less any more. */
     int awaitFewestLeaders(int id) {
         int fewest = Integer.MAX_VALUE;
-        try (LongWait wait = connection.waitFor("others to lead what node " + id + " leads", console)) {
+        try (LongWait wait =
+                connection.waitFor("other nodes to take over the partitions that node " + id + " leads", console)) {
             for (int same = 0; same < LOOKS_WITHOUT_CHANGE && fewest > 0; same++) {
                 int now = node(id).map(NodeListing::getLeaders).orElse(0);
                 same = now < fewest ? 0 : same;

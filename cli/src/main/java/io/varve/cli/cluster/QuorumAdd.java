@@ -11,7 +11,12 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "add",
-        description = "Give a node a vote in the metadata quorum. Returns when it has caught up and votes.")
+        description = {
+            "Add a voter to the metadata quorum.",
+            "The command returns when the node has caught up and is a voter."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve quorum add 4"})
 final class QuorumAdd implements Callable<Integer> {
     private final Console console;
 
@@ -21,7 +26,7 @@ final class QuorumAdd implements Callable<Integer> {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    @Parameters(paramLabel = "NODE", description = "Id of a node that runs and has no vote.")
+    @Parameters(paramLabel = "NODE", description = "The id of a running node that is not a voter.")
     private int node;
 
     QuorumAdd(Console console) {

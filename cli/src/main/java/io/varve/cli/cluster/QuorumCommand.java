@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "quorum",
         aliases = "quorums",
-        description = "Show the quorum that keeps the cluster's metadata, and change who votes in it.",
+        description = "Inspect the metadata quorum and change its voters.",
         subcommands = {QuorumStatus.class, QuorumAdd.class, QuorumRemove.class, QuorumReplace.class})
 public final class QuorumCommand implements Callable<Integer> {
     @Spec

@@ -15,8 +15,12 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "remove",
         aliases = "rm",
-        description =
-                "Take a node's vote in the metadata quorum away. It keeps its records and goes on without a vote.")
+        description = {
+            "Remove a voter from the metadata quorum.",
+            "The node keeps its partition replicas and continues as an observer."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve quorum remove 4"})
 final class QuorumRemove implements Callable<Integer> {
     private final Console console;
 
@@ -29,7 +33,7 @@ final class QuorumRemove implements Callable<Integer> {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Parameters(paramLabel = "NODE", description = "Id of a node that votes.")
+    @Parameters(paramLabel = "NODE", description = "The node id of the voter.")
     private int node;
 
     QuorumRemove(Console console) {
@@ -38,7 +42,7 @@ final class QuorumRemove implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        String plan = "This takes away the vote of node " + node + ": the fewer vote, the fewer of them may fail.";
+        String plan = "This removes node " + node + " from the voters; a smaller quorum may tolerate fewer failures.";
         if (!confirmation.given(console, plan)) {
             console.println("nothing was done");
             return ExitStatus.OK.code();

@@ -14,8 +14,18 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "replace",
-        description =
-                "Give a node a new vote in the metadata quorum, after it lost the disk with its old one; or give its vote to another node.")
+        description = {
+            "Replace a voter of the metadata quorum.",
+            "With one node id, the command makes a node a voter again after it has lost its disk."
+                    + " With two, the second node becomes a voter in place of the first."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  # Node 2 has lost its disk and now runs on an empty one.",
+            "  varve quorum replace 2",
+            "  # Make node 4 a voter in place of node 2.",
+            "  varve quorum replace 2 4"
+        })
 final class QuorumReplace implements Callable<Integer> {
     private final Console console;
 
@@ -28,14 +38,14 @@ final class QuorumReplace implements Callable<Integer> {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Parameters(index = "0", paramLabel = "NODE", description = "Id of the node whose vote is replaced.")
+    @Parameters(index = "0", paramLabel = "NODE", description = "The node id of the voter to replace.")
     private int node;
 
     @Parameters(
             index = "1",
             arity = "0..1",
-            paramLabel = "BY",
-            description = "Id of the node that votes instead (default: the same, which runs on an empty disk).")
+            paramLabel = "NEW_NODE",
+            description = "The node id of the new voter (default: the same node, running on an empty disk).")
     private int by;
 
     QuorumReplace(Console console) {
@@ -46,8 +56,9 @@ final class QuorumReplace implements Callable<Integer> {
     public Integer call() throws IOException {
         int next = by == 0 ? node : by;
         String plan = next == node
-                ? "This gives up the vote that node " + node + " had on the disk that it lost, and gives it a new one."
-                : "This gives the vote of node " + node + " to node " + next + ".";
+                ? "This removes the voter that was on the lost disk of node " + node
+                        + ", and adds the node as a new voter."
+                : "This replaces the voter on node " + node + " with node " + next + ".";
         if (!confirmation.given(console, plan)) {
             console.println("nothing was done");
             return ExitStatus.OK.code();

@@ -21,7 +21,14 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(name = "status", description = "Show who leads the metadata quorum and how far each of its voters is.")
+@Command(
+        name = "status",
+        description = {
+            "Show the metadata quorum's leader and the lag of each voter.",
+            "The exit code is 10 if the quorum has no leader, or if its leader does not respond."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve quorum status"})
 final class QuorumStatus implements Callable<Integer> {
     private final Console console;
 

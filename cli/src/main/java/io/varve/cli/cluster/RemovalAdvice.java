@@ -15,21 +15,22 @@ final class RemovalAdvice {
     static String forVoter(int id, List<NodeListing> nodes) {
         long voters = nodes.stream().filter(NodeListing::getVoter).count();
         if (voters % 2 == 0) {
-            return "the other %d survive as many failures without it, so remove its vote first: varve quorum remove %d"
+            return ("the other %d voters tolerate as many failures without this one, so remove it from the"
+                            + " quorum first: varve quorum remove %d")
                     .formatted(voters - 1, id);
         }
         return nodes.stream()
                 .filter(node -> !node.getVoter() && node.getStatus() == NodeStatus.NODE_STATUS_ALIVE)
                 .findFirst()
-                .map(node -> "give its vote to another node first: varve quorum replace " + id + " " + node.getId())
-                .orElse(
-                        "no running node can take its vote%s, so start a new node (docs/operations/scaling.md) and give the vote to it: varve quorum replace %d NEW_ID"
-                                .formatted(
-                                        voters == 1
-                                                ? ""
-                                                : ", and " + (voters - 1) + " voters survive fewer failures than "
-                                                        + voters,
-                                        id));
+                .map(node ->
+                        "make another node a voter in its place first: varve quorum replace " + id + " " + node.getId())
+                .orElse(("no running node can replace this voter%s, so start a new node"
+                                + " (docs/operations/scaling.md) and make it a voter: varve quorum replace %d NEW_ID")
+                        .formatted(
+                                voters == 1
+                                        ? ""
+                                        : ", and " + (voters - 1) + " voters tolerate fewer failures than " + voters,
+                                id));
     }
 
     /** Returns empty if the nodes do not use certificates among themselves. */

@@ -28,9 +28,13 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "why",
-        description =
-                "Tell what is the matter with something: what it is like, since when, what it waits for, what to do.",
-        footer = {"", "Exit code 10: something is wrong with it."})
+        description = {
+            "Explain the state of the cluster, a node, topic, partition or group.",
+            "For each problem, the command shows the cause, how long it has lasted and the next step"
+                    + " to take. The exit code is 10 if there is a problem."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve why", "  varve why 3", "  varve why orders:0", "  varve why group/billing"})
 public final class WhyCommand implements Callable<Integer> {
     private final Console console;
 
@@ -41,12 +45,13 @@ public final class WhyCommand implements Callable<Integer> {
     private OutputOptions output = new OutputOptions();
 
     @Parameters(
-            paramLabel = "THING",
+            paramLabel = "RESOURCE",
             arity = "0..1",
             defaultValue = "cluster",
             description = {
-                "cluster (default), a node's number, a topic, TOPIC:PARTITION or TOPIC/PARTITION, or a group.",
-                "node/3, topic/NAME and group/NAME say which is meant.",
+                "The resource to explain: cluster (default), a node id, a topic, TOPIC:PARTITION,"
+                        + " TOPIC/PARTITION or a consumer group.",
+                "If a name is ambiguous, write node/ID, topic/NAME or group/NAME.",
             })
     private String thing = "cluster";
 
@@ -106,8 +111,8 @@ public final class WhyCommand implements Callable<Integer> {
             throw new CommandFailure(
                     ExitStatus.NOT_FOUND,
                     "UNKNOWN_TOPIC_OR_PARTITION",
-                    "there is neither a topic nor a group " + thing,
-                    "varve topic list and varve group list show them");
+                    "there is no topic or consumer group named " + thing,
+                    "list them with varve topic list and varve group list");
         }
         return found;
     }
@@ -120,7 +125,7 @@ public final class WhyCommand implements Callable<Integer> {
 
     private static ExplainRequest.Builder node(String number) {
         if (!number.matches("\\d{1,9}")) {
-            throw CommandFailure.usage("'" + number + "' is not a node's number", "varve broker list shows the nodes");
+            throw CommandFailure.usage("'" + number + "' is not a node id", "list the nodes with varve broker list");
         }
         return ExplainRequest.newBuilder().setNodeId(Integer.parseInt(number));
     }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code varve cluster}, {@code quorum} and {@code broker}: how the cluster is. */
+/**
+ * The {@code varve cluster}, {@code quorum}, {@code broker} and {@code why} commands, which report the cluster's health
+ * and manage its nodes and voters.
+ */
 @NullMarked
 package io.varve.cli.cluster;
 

@@ -35,11 +35,11 @@ public record ConfigChangeRequest(List<String> topics, Map<String, String> set, 
             int equals = assignment.indexOf('=');
             if (equals < 1) {
                 throw CommandFailure.usage(
-                        "'" + assignment + "' is not KEY=VALUE", "write for example retention.ms=86400000");
+                        "'" + assignment + "' is not KEY=VALUE", "for example, write retention.ms=86400000");
             }
             String name = assignment.substring(0, equals).strip();
             if (set.putIfAbsent(name, assignment.substring(equals + 1).strip()) != null) {
-                throw CommandFailure.usage(name + " is set twice", "say it once");
+                throw CommandFailure.usage(name + " is set twice", "set each config only once");
             }
         }
         return new ConfigChangeRequest(topics, set, unset, dryRun);
@@ -86,6 +86,6 @@ public record ConfigChangeRequest(List<String> topics, Map<String, String> set, 
                 config.getName(),
                 config.getBefore(),
                 config.getAfter() + (isDefault ? " (default)" : ""),
-                same ? "it was so before" : config.getTakesEffect());
+                same ? "unchanged" : config.getTakesEffect());
     }
 }

@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "config",
         aliases = "configs",
-        description = "Show, explain and compare configs of topics and settings of nodes; change those of topics.",
+        description = "Inspect topic configs and node settings, and change topic configs.",
         subcommands = {ConfigGet.class, ConfigSet.class, ConfigUnset.class, ConfigDiff.class, ConfigExplain.class})
 public final class ConfigCommand implements Callable<Integer> {
     @Spec

@@ -21,7 +21,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "diff", description = "Show where two topics, or two nodes, differ in what is in force.")
+@Command(
+        name = "diff",
+        description = "Compare the effective configs of two topics or two nodes.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve config diff topic orders payments", "  varve config diff broker 1 2"})
 final class ConfigDiff implements Callable<Integer> {
     private final Console console;
 
@@ -31,13 +35,17 @@ final class ConfigDiff implements Callable<Integer> {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    @Parameters(index = "0", paramLabel = "topic|broker", converter = Kind.Converter.class, description = "Of what.")
+    @Parameters(
+            index = "0",
+            paramLabel = "topic|broker",
+            converter = Kind.Converter.class,
+            description = "Whether to compare topics or nodes.")
     private Kind kind = Kind.TOPIC;
 
-    @Parameters(index = "1", paramLabel = "NAME", description = "The first one.")
+    @Parameters(index = "1", paramLabel = "NAME", description = "The first topic name or node id.")
     private String first = "";
 
-    @Parameters(index = "2", paramLabel = "NAME", description = "The second one.")
+    @Parameters(index = "2", paramLabel = "NAME", description = "The second topic name or node id.")
     private String second = "";
 
     /** A value of either; empty for one that only the other has. */

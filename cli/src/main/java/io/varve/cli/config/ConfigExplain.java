@@ -19,7 +19,13 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "explain",
-        description = "Say what a config or setting means, which values it has, and when a change counts.")
+        description = {
+            "Explain topic configs and node settings.",
+            "For each key, the command shows its meaning, its default, its valid values and when a"
+                    + " change takes effect."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve config explain", "  varve config explain retention.ms min.insync.replicas"})
 final class ConfigExplain implements Callable<Integer> {
     private final Console console;
 
@@ -29,7 +35,10 @@ final class ConfigExplain implements Callable<Integer> {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    @Parameters(arity = "0..*", paramLabel = "KEY", description = "For example retention.ms (default: a list of all).")
+    @Parameters(
+            arity = "0..*",
+            paramLabel = "KEY",
+            description = "The names of topic configs or node settings (default: list all of them in a table).")
     private List<String> keys = List.of();
 
     ConfigExplain(Console console) {
@@ -61,7 +70,7 @@ final class ConfigExplain implements Callable<Integer> {
             chosen.getTopicKeysList()
                     .forEach(key ->
                             explain(text, key, "topic", "varve topic alter TOPIC --set " + key.getName() + "=…"));
-            chosen.getNodeKeysList().forEach(key -> explain(text, key, "node", "in the file of the node"));
+            chosen.getNodeKeysList().forEach(key -> explain(text, key, "node", "in the node's configuration file"));
             console.print(text.toString());
         }
         return 0;

@@ -21,7 +21,12 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "get",
         aliases = "describe",
-        description = "Show what is in force for a topic or a node, where it comes from, and whether it can change.")
+        description = {
+            "Show the effective configs of a topic or the settings of a node.",
+            "Each value is shown with its source, its default, and whether it can be changed without" + " a restart."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve config get topic orders", "  varve config get broker 1 session.timeout.ms"})
 final class ConfigGet implements Callable<Integer> {
     private final Console console;
 
@@ -31,13 +36,17 @@ final class ConfigGet implements Callable<Integer> {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    @Parameters(index = "0", paramLabel = "topic|broker", converter = Kind.Converter.class, description = "Of what.")
+    @Parameters(
+            index = "0",
+            paramLabel = "topic|broker",
+            converter = Kind.Converter.class,
+            description = "Whether NAME is a topic or a node.")
     private Kind kind = Kind.TOPIC;
 
-    @Parameters(index = "1", paramLabel = "NAME", description = "The topic, or the number of the node.")
+    @Parameters(index = "1", paramLabel = "NAME", description = "The topic name or node id.")
     private String name = "";
 
-    @Parameters(index = "2..*", paramLabel = "KEY", description = "Only these (default: all).")
+    @Parameters(index = "2..*", paramLabel = "KEY", description = "The configs or settings to show (default: all).")
     private List<String> keys = List.of();
 
     ConfigGet(Console console) {

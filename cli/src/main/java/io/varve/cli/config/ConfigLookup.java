@@ -51,7 +51,7 @@ final class ConfigLookup {
                     ExitStatus.NOT_FOUND,
                     "INVALID_CONFIG",
                     String.join("; ", problems),
-                    "varve config explain shows all there are");
+                    "list all configs and settings with varve config explain");
         }
     }
 }

@@ -6,10 +6,21 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "unset", description = "Let configs of a topic go back to their defaults: all of them or none.")
+@Command(
+        name = "unset",
+        description = {
+            "Reset configs of a topic to their defaults.",
+            "The change is atomic, applies to all nodes, and needs no restart."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve config unset topic orders retention.ms"})
 final class ConfigUnset extends TopicConfigCommand {
 
-    @Parameters(index = "2..*", arity = "1..*", paramLabel = "KEY", description = "For example retention.ms.")
+    @Parameters(
+            index = "2..*",
+            arity = "1..*",
+            paramLabel = "KEY",
+            description = "The configs to reset, such as retention.ms.")
     private List<String> keys = List.of();
 
     ConfigUnset(Console console) {

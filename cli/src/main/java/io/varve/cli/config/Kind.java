@@ -14,9 +14,9 @@ enum Kind {
     void requireChangeable(String name) {
         if (this == BROKER) {
             throw CommandFailure.usage(
-                    "the settings of node " + name + " are in its file and its environment",
+                    "the settings of node " + name + " come from its configuration file and its environment",
                     "change them there and restart the node; varve config get broker " + name
-                            + " shows where each stands");
+                            + " shows the source of each setting");
         }
     }
 
@@ -30,8 +30,7 @@ enum Kind {
     /** A node is named by its number. */
     static int nodeId(String name) {
         if (!name.matches("[1-9]\\d{0,8}")) {
-            throw CommandFailure.usage(
-                    "'" + name + "' is not the number of a node", "varve broker list shows the nodes");
+            throw CommandFailure.usage("'" + name + "' is not a node id", "list the nodes with varve broker list");
         }
         return Integer.parseInt(name);
     }
@@ -45,7 +44,7 @@ enum Kind {
                 case "broker", "brokers", "node", "nodes" -> BROKER;
                 default ->
                     throw CommandFailure.usage(
-                            "'" + value + "' has no configs", "write topic or broker, and then its name");
+                            "'" + value + "' is not a resource type that has configs", "write topic NAME or broker ID");
             };
         }
     }

@@ -20,13 +20,17 @@ abstract class TopicConfigCommand implements Callable<Integer> {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    @Parameters(index = "0", paramLabel = "topic", converter = Kind.Converter.class, description = "Of what.")
+    @Parameters(
+            index = "0",
+            paramLabel = "topic",
+            converter = Kind.Converter.class,
+            description = "The resource type, which must be topic. Node settings cannot be changed at run time.")
     private Kind kind = Kind.TOPIC;
 
-    @Parameters(index = "1", paramLabel = "NAME", description = "The topic.")
+    @Parameters(index = "1", paramLabel = "NAME", description = "The topic name.")
     private String name = "";
 
-    @Option(names = "--dry-run", description = "Check everything, change nothing.")
+    @Option(names = "--dry-run", description = "Validate the change without applying it.")
     private boolean dryRun;
 
     TopicConfigCommand(Console console) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code varve config}: configs of topics and settings of nodes. */
+/** The {@code varve config} commands, which show topic configs and node settings, and change topic configs. */
 @NullMarked
 package io.varve.cli.config;
 

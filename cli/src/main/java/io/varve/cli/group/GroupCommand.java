@@ -13,7 +13,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "group",
         aliases = "groups",
-        description = "Show groups of consumers and how far they are, and move them.",
+        description = "Inspect consumer groups and their lag, and reset their offsets.",
         subcommands = {
             GroupList.class,
             GroupDescribe.class,

@@ -19,7 +19,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "delete", aliases = "rm", description = "Forget groups that have no members, with their positions.")
+@Command(
+        name = "delete",
+        aliases = "rm",
+        description = {
+            "Delete consumer groups and their committed offsets.",
+            "A group that has members cannot be deleted."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve group delete billing"})
 final class GroupDelete implements Callable<Integer> {
     private final Console console;
 
@@ -32,7 +40,7 @@ final class GroupDelete implements Callable<Integer> {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Parameters(paramLabel = "GROUP", arity = "1..*", description = "Ids.")
+    @Parameters(paramLabel = "GROUP", arity = "1..*", description = "The group ids.")
     private List<String> names = List.of();
 
     GroupDelete(Console console) {
@@ -42,7 +50,7 @@ final class GroupDelete implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         String plan = "This deletes " + (names.size() == 1 ? "the group " : "the groups ") + String.join(", ", names)
-                + " with all positions.";
+                + " with all committed offsets.";
         if (!confirmation.given(console, plan)) {
             console.println("nothing was done");
             return ExitStatus.OK.code();

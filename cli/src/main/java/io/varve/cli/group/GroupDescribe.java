@@ -11,7 +11,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "describe", aliases = "get", description = "Show who is in groups, and what each member reads.")
+@Command(
+        name = "describe",
+        aliases = "get",
+        description = "Show the members of consumer groups and their assigned partitions.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve group describe billing"})
 final class GroupDescribe implements Callable<Integer> {
     private final Console console;
 
@@ -21,7 +26,7 @@ final class GroupDescribe implements Callable<Integer> {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    @Parameters(paramLabel = "GROUP", arity = "1..*", description = "Ids.")
+    @Parameters(paramLabel = "GROUP", arity = "1..*", description = "The group ids.")
     private List<String> names = List.of();
 
     GroupDescribe(Console console) {

@@ -14,7 +14,13 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "lag",
-        description = "Show how far groups are with each partition: in records, and how long the next one has waited.")
+        description = {
+            "Show the committed offsets and the lag of consumer groups.",
+            "For each partition, LAG is the number of records after the committed offset, and"
+                    + " LAG-TIME is the age of the first of them."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve group lag billing", "  varve group lag billing --watch"})
 final class GroupLag implements Callable<Integer> {
     private final Console console;
 
@@ -27,7 +33,7 @@ final class GroupLag implements Callable<Integer> {
     @Mixin
     private WatchOptions watch = new WatchOptions();
 
-    @Parameters(paramLabel = "GROUP", arity = "1..*", description = "Ids.")
+    @Parameters(paramLabel = "GROUP", arity = "1..*", description = "The group ids.")
     private List<String> names = List.of();
 
     GroupLag(Console console) {

@@ -20,7 +20,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-@Command(name = "list", aliases = "ls", description = "List the groups of consumers.")
+@Command(
+        name = "list",
+        aliases = "ls",
+        description = "List consumer groups.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve group list", "  varve group list --state empty,stable"})
 final class GroupList implements Callable<Integer> {
     private final Console console;
 
@@ -52,7 +57,8 @@ final class GroupList implements Callable<Integer> {
             paramLabel = "STATE",
             split = ",",
             hideParamSyntax = true,
-            description = "Only those in this state: ${COMPLETION-CANDIDATES}.")
+            description =
+                    "List only groups in these states, separated by commas: ${COMPLETION-CANDIDATES} (default: all).")
     private List<State> states = List.of();
 
     GroupList(Console console) {

@@ -21,8 +21,17 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "remove-member",
-        description = "Take members out of a group, so that others get their partitions.",
-        footer = {"", "A member that is alive joins again by itself: stop its process to keep it out."})
+        description = {
+            "Remove members from a consumer group.",
+            "Their partitions are assigned to the remaining members. A member that is still running"
+                    + " rejoins automatically, so stop its process to keep it out."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve group remove-member billing billing-1",
+            "  # Remove all members.",
+            "  varve group remove-member billing"
+        })
 final class GroupRemoveMember implements Callable<Integer> {
     private final Console console;
 
@@ -35,14 +44,14 @@ final class GroupRemoveMember implements Callable<Integer> {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Parameters(index = "0", paramLabel = "GROUP", description = "Id of the group.")
+    @Parameters(index = "0", paramLabel = "GROUP", description = "The group id.")
     private String group = "";
 
     @Parameters(
             index = "1..*",
             paramLabel = "MEMBER",
             arity = "0..*",
-            description = "As varve group describe names them; none for all.")
+            description = "The member ids or instance ids, as varve group describe prints them (default: all members).")
     private List<String> members = List.of();
 
     GroupRemoveMember(Console console) {
@@ -51,8 +60,8 @@ final class GroupRemoveMember implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        String plan = "This takes " + (members.isEmpty() ? "all members" : String.join(", ", members))
-                + " out of group " + group + "; what they have not committed will be read again.";
+        String plan = "This removes " + (members.isEmpty() ? "all members" : String.join(", ", members))
+                + " from group " + group + "; records after the committed offsets will be consumed again.";
         if (!confirmation.given(console, plan)) {
             console.println("nothing was done");
             return ExitStatus.OK.code();

@@ -106,7 +106,7 @@ final class GroupReport {
         }
         return head(group)
                 + (group.getOffsetsCount() == 0
-                        ? "it has no positions yet\n"
+                        ? "the group has no committed offsets yet\n"
                         : table.render() + "TOTAL LAG " + Units.grouped(total) + "\n");
     }
 

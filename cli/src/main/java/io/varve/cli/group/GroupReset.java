@@ -30,13 +30,18 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "reset-offsets",
-        description = "Move a group to other positions. Shows what it would do; --execute does it.",
+        description = {
+            "Reset the committed offsets of a consumer group.",
+            "Without --execute, the command only shows the new offsets. Stop the group's consumers"
+                    + " first: the offsets of a group that has members cannot be reset."
+        },
+        footerHeading = "%nExamples:%n",
         footer = {
-            "",
-            "Positions: beginning, end, an offset, @2026-01-31T12:00:00Z, @2026-01-31 (UTC), @-1h, +100 or -100",
-            "(so many records from where the group is), or file:NAME with a line TOPIC,PARTITION,OFFSET for each.",
-            "The file may have a header that names its columns, and a group column as in Kafka's export.",
-            "A group with members refuses: they would go on where they are.",
+            "  # Preview a reset, then apply it.",
+            "  varve group reset-offsets billing --to beginning",
+            "  varve group reset-offsets billing --to beginning --execute",
+            "  varve group reset-offsets billing -t orders:0 --to @-1h --execute",
+            "  varve group reset-offsets billing --to file:offsets.csv --execute"
         })
 final class GroupReset implements Callable<Integer> {
     private static final String FILE = "file:";
@@ -49,21 +54,30 @@ final class GroupReset implements Callable<Integer> {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    @Parameters(paramLabel = "GROUP", description = "Id of the group.")
+    @Parameters(paramLabel = "GROUP", description = "The group id.")
     private String group = "";
 
     @Option(
             names = {"-t", "--topic"},
             paramLabel = "TOPIC[:PARTITION]",
             converter = PartitionName.Converter.class,
-            description =
-                    "A topic, or one partition of it; again for more (default: all that the group has positions in).")
+            description = "The topic or partition to reset. May be repeated (default: every topic in which the"
+                    + " group has committed offsets).")
     private List<PartitionName> names = List.of();
 
-    @Option(names = "--to", required = true, paramLabel = "POSITION", description = "Where to go, see below.")
+    @Option(
+            names = "--to",
+            required = true,
+            paramLabel = "POSITION",
+            description = {
+                "The new position: beginning, end, an offset, a time (@2026-01-31T12:00:00Z, @2026-01-31"
+                        + " in UTC, or @-1h), a shift from the committed offset (+100 or -100), or file:NAME.",
+                "The file has one line TOPIC,PARTITION,OFFSET per partition. It may have a header that"
+                        + " names the columns, and a group column as in Kafka's export."
+            })
     private String to = "";
 
-    @Option(names = "--execute", description = "Do it.")
+    @Option(names = "--execute", description = "Apply the reset (default: only show it).")
     private boolean execute;
 
     GroupReset(Console console) {
@@ -77,7 +91,9 @@ final class GroupReset implements Callable<Integer> {
         try {
             if (to.startsWith(FILE)) {
                 if (!names.isEmpty()) {
-                    throw CommandFailure.usage("the file names the topics, --topic too", "leave one of them away");
+                    throw CommandFailure.usage(
+                            "--topic cannot be combined with --to file:NAME, because the file names the topics",
+                            "omit --topic, or give --to another position");
                 }
                 request.addAllResets(
                         OffsetsFile.read(UserPath.of(to.substring(FILE.length()), console.environment()), group));
@@ -175,9 +191,10 @@ final class GroupReset implements Callable<Integer> {
             console.err()
                     .println(
                             answer.getMembers() > 0
-                                    ? "note: nothing was done, and cannot be while the group has " + answer.getMembers()
-                                            + (answer.getMembers() == 1 ? " member" : " members") + ": stop them first"
-                                    : "note: nothing was done; --execute does it");
+                                    ? "note: nothing was done, and offsets cannot be reset while the group has "
+                                            + answer.getMembers() + (answer.getMembers() == 1 ? " member" : " members")
+                                            + ": stop its consumers first"
+                                    : "note: nothing was done; add --execute to reset the offsets");
         }
         return failures.finish(output.json(), console);
     }

@@ -51,7 +51,8 @@ record OffsetColumns(int group, int topic, int partition, int offset, int count)
             guess(at, names, group);
             if (mayBeProse && !Arrays.equals(at, new int[] {0, 1, 2})) {
                 throw new IllegalArgumentException(
-                        "it may be a title or a header, so remove it or name the columns topic, partition and offset");
+                        "the line may be a title or a header, so remove it or name the columns topic, partition"
+                                + " and offset");
             }
         }
         return Optional.of(new OffsetColumns(group, at[0], at[1], at[2], names.size()));

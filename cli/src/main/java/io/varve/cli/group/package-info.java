@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code varve group}: who is in a group, how far it is, and how to move it. */
+/**
+ * The {@code varve group} commands, which show the members and the lag of consumer groups, reset their committed
+ * offsets, and delete them.
+ */
 @NullMarked
 package io.varve.cli.group;
 

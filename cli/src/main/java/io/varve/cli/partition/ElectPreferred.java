@@ -22,7 +22,12 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "elect-preferred",
-        description = "Make the first replica of partitions their leader again, where it is in sync.")
+        description = {
+            "Run a preferred leader election.",
+            "The first replica of each partition becomes its leader, if that replica is in the ISR."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve partition elect-preferred --all", "  varve partition elect-preferred orders:0 orders:1"})
 final class ElectPreferred implements Callable<Integer> {
     private final Console console;
 
@@ -36,10 +41,10 @@ final class ElectPreferred implements Callable<Integer> {
             paramLabel = "TOPIC:PARTITION",
             arity = "0..*",
             converter = PartitionName.Converter.class,
-            description = "Partitions.")
+            description = "The partitions, such as orders:0. Required unless --all is given.")
     private List<PartitionName> names = List.of();
 
-    @Option(names = "--all", description = "Every partition that another node leads.")
+    @Option(names = "--all", description = "Select every partition that its preferred leader does not lead.")
     private boolean all;
 
     ElectPreferred(Console console) {
@@ -51,7 +56,7 @@ final class ElectPreferred implements Callable<Integer> {
         if (all == !names.isEmpty()) {
             throw CommandFailure.usage(
                     "elect-preferred needs partitions or --all" + (all ? ", and not both" : ""),
-                    "varve partition list --not-preferred shows those that it would change");
+                    "list the candidates with varve partition list --not-preferred");
         }
         ElectLeadersRequest.Builder request =
                 ElectLeadersRequest.newBuilder().setType(ElectionType.ELECTION_TYPE_PREFERRED);
@@ -70,7 +75,7 @@ final class ElectPreferred implements Callable<Integer> {
                             .join());
         }
         if (answer.getResultsCount() == 0 && !output.json()) {
-            console.println("every partition has its preferred leader, where that is in sync");
+            console.println("every partition has its preferred leader, unless that replica is out of sync");
         }
         return ElectionReport.print(answer, output, console);
     }

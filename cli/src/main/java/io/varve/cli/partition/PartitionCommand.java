@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "partition",
         aliases = "partitions",
-        description = "Show partitions, move their replicas and leaders, and recover offline ones.",
+        description = "Inspect partitions, move replicas and leaders, and recover offline partitions.",
         subcommands = {
             PartitionList.class,
             PartitionShow.class,

@@ -26,11 +26,17 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "list",
         aliases = "ls",
-        description = "Show partitions: who holds, leads and is in sync.",
-        footer = {
-            "",
-            "With several of the conditions a partition is shown that any one of them holds for.",
+        description = {
+            "List partitions with their leader, replicas and ISR.",
+            "If you combine --under-replicated, --under-min-isr, --at-min-isr, --offline and"
+                    + " --not-preferred, a partition is listed when it matches any of them.",
             StaleMetadataWarning.HELP
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve partition list orders",
+            "  varve partition list --under-replicated --offline",
+            "  varve partition list --leader 3"
         })
 final class PartitionList implements Callable<Integer> {
     private final Console console;
@@ -41,31 +47,38 @@ final class PartitionList implements Callable<Integer> {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "Names; none for all topics.")
+    @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "The topic names (default: all topics).")
     private List<String> topics = List.of();
 
-    @Option(names = "--under-replicated", description = "Fewer in sync than there are replicas.")
+    @Option(names = "--under-replicated", description = "List partitions that have a replica outside the ISR.")
     private boolean underReplicated;
 
-    @Option(names = "--under-min-isr", description = "Fewer in sync than min.insync.replicas.")
+    @Option(names = "--under-min-isr", description = "List partitions whose ISR is smaller than min.insync.replicas.")
     private boolean underMinIsr;
 
-    @Option(names = "--at-min-isr", description = "Just min.insync.replicas in sync, of more replicas.")
+    @Option(
+            names = "--at-min-isr",
+            description = "List under-replicated partitions whose ISR has exactly min.insync.replicas members.")
     private boolean atMinIsr;
 
-    @Option(names = "--offline", description = "Without a leader.")
+    @Option(names = "--offline", description = "List partitions that have no leader.")
     private boolean offline;
 
-    @Option(names = "--not-preferred", description = "Led by another node than the first replica.")
+    @Option(
+            names = "--not-preferred",
+            description = "List partitions whose leader is not the preferred (first) replica.")
     private boolean notPreferred;
 
-    @Option(names = "--leader", paramLabel = "ID", description = "Only those that this node leads.")
+    @Option(names = "--leader", paramLabel = "ID", description = "List only partitions that this node leads.")
     private int leader;
 
-    @Option(names = "--broker", paramLabel = "ID", description = "Only those that this node holds.")
+    @Option(
+            names = "--broker",
+            paramLabel = "ID",
+            description = "List only partitions that have a replica on this node.")
     private int broker;
 
-    @Option(names = "--internal", description = "Also those of topics that are the cluster's own.")
+    @Option(names = "--internal", description = "Include internal topics, such as __consumer_offsets.")
     private boolean internal;
 
     PartitionList(Console console) {

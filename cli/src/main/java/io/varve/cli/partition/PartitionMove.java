@@ -18,7 +18,16 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "move",
-        description = "Give partitions other replicas, or another number of them, while everything goes on.")
+        description = {
+            "Reassign partitions to the given nodes.",
+            "The number of nodes becomes the replication factor. The partitions stay available"
+                    + " during the reassignment."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve partition move orders:0 --to 2,3,4 --wait",
+            "  varve partition move orders:0 orders:1 --to 4,1,2 --throttle 50MB/s"
+        })
 final class PartitionMove implements Callable<Integer> {
     private final Console console;
 
@@ -32,7 +41,7 @@ final class PartitionMove implements Callable<Integer> {
             paramLabel = "TOPIC:PARTITION",
             arity = "1..*",
             converter = PartitionName.Converter.class,
-            description = "Partitions.")
+            description = "The partitions, such as orders:0.")
     private List<PartitionName> names = List.of();
 
     @Option(
@@ -40,10 +49,10 @@ final class PartitionMove implements Callable<Integer> {
             paramLabel = "ID[,...]",
             split = ",",
             required = true,
-            description = "The nodes that are to hold them, the preferred leader first.")
+            description = "The node ids of the new replicas, with the preferred leader first.")
     private List<Integer> nodes = List.of();
 
-    @Option(names = "--wait", description = "End when everything has arrived.")
+    @Option(names = "--wait", description = "Wait until the reassignments have completed.")
     private boolean wait;
 
     PartitionMove(Console console) {

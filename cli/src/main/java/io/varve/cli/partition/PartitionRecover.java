@@ -40,8 +40,16 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "recover",
         description = {
-            "Elect a leader for an offline partition from the replicas that are left (unclean election).",
-            "Without --from or --accept-data-loss, it only shows each replica's log and what its election would lose."
+            "Recover offline partitions with an unclean leader election.",
+            "The election can lose acknowledged records. Without --from or --accept-data-loss, the"
+                    + " command only shows each remaining replica's log and what its election would lose."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  # Compare the replicas, then elect the one on node 2.",
+            "  varve partition recover orders/0",
+            "  varve partition recover orders/0 --from 2",
+            "  varve partition recover --all --accept-data-loss"
         })
 final class PartitionRecover implements Callable<Integer> {
     /** The most partitions that a node accepts in one request. */
@@ -65,7 +73,7 @@ final class PartitionRecover implements Callable<Integer> {
             description = "A partition, or a topic for all of its offline partitions.")
     private @Nullable PartitionName name;
 
-    @Option(names = "--all", description = "All offline partitions, including those of internal topics.")
+    @Option(names = "--all", description = "Select all offline partitions, including those of internal topics.")
     private boolean all;
 
     @Option(
@@ -89,11 +97,11 @@ final class PartitionRecover implements Callable<Integer> {
         if (all == (name != null)) {
             throw CommandFailure.usage(
                     "name either a partition, a topic or --all",
-                    "`varve partition list --offline` shows the offline partitions");
+                    "list the offline partitions with `varve partition list --offline`");
         }
         if (from != null && from < 1) {
             throw CommandFailure.usage(
-                    "--from is " + from + ", but node ids begin at 1", "`varve broker list` shows the nodes");
+                    "--from is " + from + ", but node ids begin at 1", "list the nodes with `varve broker list`");
         }
         try (VarveClient client = connection.client(console)) {
             ClusterMessages admin = AdminMessages.of(client).clusterMessages();
@@ -203,7 +211,7 @@ final class PartitionRecover implements Callable<Integer> {
                     "This makes node " + from + " the leader of " + what
                             + ". Records that it lacks are lost permanently.");
         } catch (CommandFailure noTerminal) {
-            throw noTerminal.withHint("add --accept-data-loss to do it");
+            throw noTerminal.withHint("add --accept-data-loss to confirm the election");
         }
     }
 

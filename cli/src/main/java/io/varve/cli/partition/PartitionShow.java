@@ -27,8 +27,14 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "state",
-        description = "Show partitions as their leaders see them: how far each replica is.",
-        footer = {"", StaleMetadataWarning.HELP})
+        description = {
+            "Show the replication state of partitions.",
+            "The leader reports the high watermark (HW), and each replica's log end offset (LEO),"
+                    + " flushed offset and lag.",
+            StaleMetadataWarning.HELP
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve partition state orders:0", "  varve partition state orders --watch"})
 final class PartitionShow implements Callable<Integer> {
     private final Console console;
 
@@ -44,7 +50,7 @@ final class PartitionShow implements Callable<Integer> {
     @Parameters(
             paramLabel = "TOPIC[:PARTITION]",
             converter = PartitionName.Converter.class,
-            description = "A partition, or all of a topic.")
+            description = "A partition, or a topic for all of its partitions.")
     private PartitionName name = new PartitionName("", java.util.OptionalInt.empty());
 
     PartitionShow(Console console) {

@@ -57,7 +57,7 @@ final class RecoveryReport {
         return silent.isEmpty()
                 ? "No replica can be elected. Start a node that has one, with an empty disk if its own is lost.\n"
                 : "No replica is recommended while " + silent
-                        + " counts as alive but does not answer. Run this command again.\n";
+                        + " is not fenced but does not respond. Run this command again.\n";
     }
 
     /** One row for each partition, with the replica that would be elected. */

@@ -19,7 +19,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "transfer-leader", description = "Make another in-sync replica the leader. Loses no record.")
+@Command(
+        name = "transfer-leader",
+        description = {"Transfer leadership to another in-sync replica.", "No records are lost."},
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve partition transfer-leader orders:0 --to 2"})
 final class TransferLeader implements Callable<Integer> {
     private final Console console;
 
@@ -33,10 +37,14 @@ final class TransferLeader implements Callable<Integer> {
             paramLabel = "TOPIC:PARTITION",
             arity = "1..*",
             converter = PartitionName.Converter.class,
-            description = "Partitions.")
+            description = "The partitions, such as orders:0.")
     private List<PartitionName> names = List.of();
 
-    @Option(names = "--to", paramLabel = "ID", required = true, description = "The node that is to lead.")
+    @Option(
+            names = "--to",
+            paramLabel = "ID",
+            required = true,
+            description = "The node id of the new leader, which must be in the ISR.")
     private int target;
 
     TransferLeader(Console console) {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code varve partition ...}. */
+/**
+ * The {@code varve partition} commands, which show replication state, move replicas and leadership, and recover offline
+ * partitions.
+ */
 @NullMarked
 package io.varve.cli.partition;
 

@@ -10,20 +10,21 @@ final class GoalOptions {
     @Option(
             names = "--topic",
             paramLabel = "TOPIC",
-            description = "Move partitions of this topic only; may be repeated (default: all topics).")
+            description = "Reassign only partitions of this topic. May be repeated (default: all topics).")
     private List<String> topics = List.of();
 
     @Option(
             names = "--leaving",
             paramLabel = "ID",
             split = ",",
-            description = "Nodes that are to end with nothing; then nothing else moves.")
+            description =
+                    "Move all replicas off these nodes, and move no other replicas. Separate node ids with commas.")
     private List<Integer> leaving = List.of();
 
     @Option(
             names = "--replicas",
             paramLabel = "N",
-            description = "Replicas that each partition is to have (default: as many as it has).")
+            description = "The new replication factor of each partition (default: unchanged).")
     private int replicas;
 
     PlanReassignmentsRequest request() {

@@ -39,7 +39,7 @@ record MoveOutcome(List<PartitionReassignment> requested, List<ReassignmentResul
         long elsewhere = elsewhere(now).size();
         long arrived = started.size() - unknown - elsewhere;
         boolean isAll = arrived == started.size() && results.stream().noneMatch(ReassignmentResult::hasError);
-        return (isAll ? "everything has arrived: " : "")
+        return (isAll ? "done: " : "")
                 + count(arrived, "reassignment") + " completed"
                 + (elsewhere == 0 ? "" : ", " + elsewhere + " ended with other replicas")
                 + (unknown == 0

@@ -161,7 +161,7 @@ public final class Moves {
                 }
                 progress.stepTo(percent(left, most));
                 String waits = left.size() + (left.size() == 1 ? " partition is" : " partitions are")
-                        + " on the way; waiting for " + left.get(0).getWaitsFor();
+                        + " being reassigned; waiting for " + left.get(0).getWaitsFor();
                 if (!console.showsProgress() && !waits.equals(told)) {
                     console.err().println(waits);
                     told = waits;

@@ -33,7 +33,7 @@ final class PlanReport {
                             move.getBytes() == 0 ? "-" : Units.humanBytes(move.getBytes())));
             text.append(moves.render());
             int more = plan.getReassignmentsCount() - MOST_MOVES;
-            text.append(more > 0 ? "... and " + more + " more; -o json has all\n" : "")
+            text.append(more > 0 ? "... and " + more + " more; -o json lists all of them\n" : "")
                     .append('\n');
         }
         Table shares = new Table(">BROKER", "RACK", "REPLICAS", "LEADERS", "SIZE");
@@ -63,7 +63,7 @@ final class PlanReport {
                         .map(text -> "warning: " + text + "\n")
                         .collect(Collectors.joining())
                 + (all.size() > MOST_WARNINGS
-                        ? "warning: the same holds for " + (all.size() - MOST_WARNINGS) + " more\n"
+                        ? "warning: the same applies to " + (all.size() - MOST_WARNINGS) + " more\n"
                         : "");
     }
 
@@ -73,9 +73,11 @@ final class PlanReport {
                 .mapToLong(PlannedReassignment::getBytes)
                 .sum();
         return count == 0
-                ? plan.getProblemsCount() == 0 ? "nothing is to be moved" : "nothing can be moved now, as the notes say"
+                ? plan.getProblemsCount() == 0
+                        ? "no replicas need to be moved"
+                        : "no replicas can be moved now; see the notes above"
                 : (count == 1 ? "1 partition changes" : count + " partitions change") + ", " + Units.humanBytes(bytes)
-                        + " are copied";
+                        + " to copy";
     }
 
     static String nodes(List<Integer> ids) {

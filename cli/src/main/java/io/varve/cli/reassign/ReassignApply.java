@@ -22,7 +22,18 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "apply",
-        description = "Move replicas: as a file says, or as varve reassign plan would, which is shown first.")
+        description = {
+            "Start partition reassignments.",
+            "The command applies the plan in FILE. Without FILE, it computes a plan as varve"
+                    + " reassign plan does, shows it, and asks for confirmation."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve reassign apply --throttle 50MB/s --wait",
+            "  varve reassign apply plan.json",
+            "  # Change the replication factor of a topic.",
+            "  varve reassign apply --topic orders --replicas 3"
+        })
 final class ReassignApply implements Callable<Integer> {
     private final Console console;
 
@@ -41,10 +52,10 @@ final class ReassignApply implements Callable<Integer> {
     @Parameters(
             paramLabel = "FILE",
             arity = "0..1",
-            description = "Written by varve reassign plan --out, or for Kafka's kafka-reassign-partitions.")
+            description = "A plan from varve reassign plan --out, or in the JSON format of kafka-reassign-partitions.")
     private @Nullable Path file;
 
-    @Option(names = "--wait", description = "End when everything has arrived.")
+    @Option(names = "--wait", description = "Wait until the reassignments have completed.")
     private boolean wait;
 
     ReassignApply(Console console) {
@@ -54,13 +65,15 @@ final class ReassignApply implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (file != null && !goal.request().equals(PlanReassignmentsRequest.getDefaultInstance())) {
-            throw CommandFailure.usage("a file says itself what moves where", "leave the other options away");
+            throw CommandFailure.usage(
+                    "a plan file cannot be combined with --topic, --leaving or --replicas",
+                    "omit either the file or these options");
         }
         try (VarveClient client = connection.client(console)) {
             List<PartitionReassignment> moves = file == null ? planned(client) : PlanFile.read(file);
             if (moves.isEmpty()) {
                 if (file != null) {
-                    console.println("nothing is to be moved: " + file + " names no partitions");
+                    console.println("no replicas need to be moved: " + file + " names no partitions");
                 }
                 return ExitStatus.OK.code();
             }
@@ -75,7 +88,7 @@ final class ReassignApply implements Callable<Integer> {
         if (plan.getReassignmentsCount() == 0) {
             return List.of();
         }
-        if (!confirmation.given(console, "This moves replicas.")) {
+        if (!confirmation.given(console, "This starts the reassignments shown above.")) {
             console.println("nothing was done");
             return List.of();
         }

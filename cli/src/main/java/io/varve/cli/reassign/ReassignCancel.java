@@ -15,7 +15,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "cancel", description = "Give up moves: the replicas are again what they were before.")
+@Command(
+        name = "cancel",
+        description = {
+            "Cancel reassignments that are in progress.",
+            "Each partition returns to the replicas that it had before."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve reassign cancel orders:0", "  varve reassign cancel --all"})
 final class ReassignCancel implements Callable<Integer> {
     private final Console console;
 
@@ -26,10 +33,11 @@ final class ReassignCancel implements Callable<Integer> {
             paramLabel = "TOPIC[:PARTITION]",
             arity = "0..*",
             converter = PartitionName.Converter.class,
-            description = "Partitions, or all that move of a topic.")
+            description =
+                    "The partitions. A topic name selects all of its reassignments. Required unless --all is given.")
     private List<PartitionName> names = List.of();
 
-    @Option(names = "--all", description = "Every move that is under way.")
+    @Option(names = "--all", description = "Cancel every reassignment that is in progress.")
     private boolean all;
 
     ReassignCancel(Console console) {
@@ -41,7 +49,7 @@ final class ReassignCancel implements Callable<Integer> {
         if (all == !names.isEmpty()) {
             throw CommandFailure.usage(
                     "cancel needs partitions or --all" + (all ? ", and not both" : ""),
-                    "varve reassign status shows what is on its way");
+                    "list the reassignments in progress with varve reassign status");
         }
         try (VarveClient client = connection.client(console)) {
             Moves moves = new Moves(console, connection, client);

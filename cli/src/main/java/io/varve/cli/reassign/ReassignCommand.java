@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "reassign",
-        description = "Spread replicas over the nodes, while everything goes on.",
+        description = "Balance replicas across nodes with partition reassignments.",
         subcommands = {ReassignPlan.class, ReassignApply.class, ReassignStatus.class, ReassignCancel.class})
 public final class ReassignCommand implements Callable<Integer> {
     @Spec

@@ -19,7 +19,12 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "plan",
-        description = "Show what to move so that every node holds and leads about the same. Changes nothing.")
+        description = {
+            "Plan reassignments that balance replicas and leaders across nodes.",
+            "The command does not change the cluster. Start the reassignments with varve reassign apply."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve reassign plan", "  varve reassign plan --leaving 4 --out plan.json"})
 final class ReassignPlan implements Callable<Integer> {
     private final Console console;
 
@@ -35,7 +40,8 @@ final class ReassignPlan implements Callable<Integer> {
     @Option(
             names = "--out",
             paramLabel = "FILE",
-            description = "Write the plan for varve reassign apply, as Kafka's kafka-reassign-partitions has it.")
+            description = "Write the plan to this file for varve reassign apply, in the JSON format of"
+                    + " kafka-reassign-partitions.")
     private @Nullable Path file;
 
     ReassignPlan(Console console) {

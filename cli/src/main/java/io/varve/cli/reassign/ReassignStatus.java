@@ -18,7 +18,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "status", description = "Show the moves that are under way: how far, how fast, what they wait for.")
+@Command(
+        name = "status",
+        description = {
+            "Show the reassignments that are in progress.",
+            "Each one is shown with its progress, its rate and what it is waiting for."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve reassign status", "  varve reassign status orders --watch"})
 final class ReassignStatus implements Callable<Integer> {
     private final Console console;
 
@@ -31,7 +38,7 @@ final class ReassignStatus implements Callable<Integer> {
     @Mixin
     private WatchOptions watch = new WatchOptions();
 
-    @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "Names (default: all topics).")
+    @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "The topic names (default: all topics).")
     private List<String> topics = List.of();
 
     ReassignStatus(Console console) {
@@ -56,7 +63,7 @@ final class ReassignStatus implements Callable<Integer> {
 
     static String render(List<ReassignmentListing> moves) {
         if (moves.isEmpty()) {
-            return "no replica is on its way\n";
+            return "no reassignment is in progress\n";
         }
         Table table = new Table(
                 "TOPIC", ">PARTITION", "FROM", "TO", ">DONE", ">LEFT", ">RATE", ">LIMIT", ">TIME LEFT", "WAITS FOR");

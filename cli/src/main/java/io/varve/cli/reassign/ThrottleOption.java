@@ -8,11 +8,10 @@ import picocli.CommandLine.Option;
 public final class ThrottleOption {
     @Option(
             names = "--throttle",
-            paramLabel = "SIZE",
+            paramLabel = "RATE",
             converter = Units.PerSecond.class,
-            description =
-                    "How much each leader sends for moves in a second, such as 50MB; ends with the move (default: as"
-                            + " much as it can).")
+            description = "Limit the rate at which each leader sends data for reassignments, such as 50MB/s. The"
+                    + " throttle is removed when the reassignment ends (default: unlimited).")
     private long bytesPerSecond;
 
     public long bytesPerSecond() {

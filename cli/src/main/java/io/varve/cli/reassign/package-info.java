@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code varve reassign}: where replicas live. */
+/** The {@code varve reassign} commands, which plan, start, monitor and cancel partition reassignments. */
 @NullMarked
 package io.varve.cli.reassign;
 

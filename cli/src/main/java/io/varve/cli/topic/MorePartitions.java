@@ -47,9 +47,9 @@ record MorePartitions(List<String> topics, int total, boolean dryRun) {
             console.println(ProtoJson.of(answer));
         } else if (made > 0) {
             console.err()
-                    .println(
-                            "note: records with keys may go to other partitions from now on; those of one key are in order"
-                                    + " only up to here, and a compacted topic may keep an old value of a key beside the new one");
+                    .println("note: records with keys may go to other partitions from now on, so a key's new records"
+                            + " are not ordered after its old ones, and a compacted topic may keep an old value of a"
+                            + " key beside the new one");
         }
         return failures.finish(json, console);
     }

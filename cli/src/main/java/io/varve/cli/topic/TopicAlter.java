@@ -16,7 +16,17 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "alter",
-        description = "Change configs of topics, or give them more partitions, on all nodes and without a restart.")
+        description = {
+            "Change topic configs or add partitions.",
+            "The change applies to all nodes and needs no restart. The config changes of one topic"
+                    + " are atomic. Configs and partitions cannot be changed in the same command."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve topic alter orders --set retention.ms=86400000",
+            "  varve topic alter orders --unset retention.ms",
+            "  varve topic alter orders --partitions 12"
+        })
 final class TopicAlter implements Callable<Integer> {
     private final Console console;
 
@@ -26,31 +36,30 @@ final class TopicAlter implements Callable<Integer> {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "Names; all changes of a topic are made, or none.")
+    @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "The topic names.")
     private List<String> names = List.of();
 
     @Option(
             names = "--set",
             paramLabel = "KEY=VALUE",
-            description =
-                    "A topic config, such as retention.ms=86400000; may be repeated. varve config explain tells which"
-                            + " there are.")
+            description = "Set a topic config, such as retention.ms=86400000. May be repeated. varve config"
+                    + " explain lists the keys and their valid values.")
     private List<String> set = List.of();
 
     @Option(
             names = "--unset",
             paramLabel = "KEY",
-            description = "A topic config that is to go back to its default; may be repeated.")
+            description = "Reset a topic config to its default. May be repeated.")
     private List<String> unset = List.of();
 
     @Option(
             names = "--partitions",
             paramLabel = "N",
             description =
-                    "How many there are to be; never fewer. Records with keys may go to other partitions from then on.")
+                    "Increase the number of partitions to N. Records with keys may go to other partitions afterwards.")
     private int partitions;
 
-    @Option(names = "--dry-run", description = "Check everything, change nothing.")
+    @Option(names = "--dry-run", description = "Validate the change without applying it.")
     private boolean dryRun;
 
     TopicAlter(Console console) {
@@ -62,12 +71,15 @@ final class TopicAlter implements Callable<Integer> {
         boolean configs = !set.isEmpty() || !unset.isEmpty();
         if (configs == (partitions != 0)) {
             throw CommandFailure.usage(
-                    configs ? "configs and partitions are changed one at a time" : "nothing is to be changed",
-                    "say --set KEY=VALUE, --unset KEY or --partitions N");
+                    configs
+                            ? "configs and the number of partitions cannot be changed in the same command"
+                            : "no change is given",
+                    "use either --set KEY=VALUE and --unset KEY, or --partitions N");
         }
         if (partitions < 0) {
             throw CommandFailure.usage(
-                    "a topic cannot have " + partitions + " partitions", "partitions are never removed");
+                    "a topic cannot have " + partitions + " partitions",
+                    "give a number that is larger than the topic's current number of partitions");
         }
         ConfigChangeRequest changes = ConfigChangeRequest.of(names, set, unset, dryRun);
         try (VarveClient client = connection.client(console)) {

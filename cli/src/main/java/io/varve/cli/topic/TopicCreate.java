@@ -24,7 +24,15 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "create", description = "Create topics.")
+@Command(
+        name = "create",
+        description = "Create topics.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve topic create orders -p 6",
+            "  varve topic create prices -p 3 -r 3 -c cleanup.policy=compact",
+            "  varve topic create audit --assignment 1,2,3:2,3,1"
+        })
 final class TopicCreate implements Callable<Integer> {
     private final Console console;
 
@@ -34,40 +42,40 @@ final class TopicCreate implements Callable<Integer> {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "Names.")
+    @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "The topic names.")
     private List<String> names = List.of();
 
     @Option(
             names = {"-p", "--partitions"},
             paramLabel = "N",
-            description = "Partitions of each topic (default: 1).")
+            description = "The number of partitions of each topic (default: 1).")
     private @Nullable Integer partitions;
 
     @Option(
             names = {"-r", "--replicas", "--replication-factor"},
             paramLabel = "N",
-            description = "Copies of each record (default: as many as there are nodes, up to 3).")
+            description = "The replication factor (default: the number of nodes, up to 3).")
     private @Nullable Integer replicas;
 
     @Option(
             names = "--assignment",
             paramLabel = "ID,ID[:ID,ID...]",
             converter = Assignment.class,
-            description = "The nodes that keep each partition, the preferred leader first, such as 1,2,3:2,3,1 for two"
-                    + " partitions; in place of -p and -r.")
+            description = "The node ids of each partition's replicas, with the preferred leader first, such as"
+                    + " 1,2,3:2,3,1 for two partitions. Cannot be combined with -p or -r.")
     private List<List<Integer>> assignment = List.of();
 
     @Option(
             names = {"-c", "--config"},
             paramLabel = "KEY=VALUE",
-            description = "A topic config by its Kafka name, such as retention.ms=86400000, or"
-                    + " durability=written; may be repeated.")
+            description = "Set a topic config, such as retention.ms=86400000 or durability=written. May be"
+                    + " repeated. varve config explain lists the keys and their valid values.")
     private Map<String, String> configs = new LinkedHashMap<>();
 
-    @Option(names = "--if-not-exists", description = "A topic that is there already is no mistake.")
+    @Option(names = "--if-not-exists", description = "Do not fail if a topic already exists.")
     private boolean ifNotExists;
 
-    @Option(names = "--dry-run", description = "Check everything, create nothing.")
+    @Option(names = "--dry-run", description = "Validate the request without creating the topics.")
     private boolean dryRun;
 
     TopicCreate(Console console) {
@@ -84,7 +92,7 @@ final class TopicCreate implements Callable<Integer> {
     public Integer call() {
         if (!assignment.isEmpty() && (partitions != null || replicas != null)) {
             throw CommandFailure.usage(
-                    "--assignment says how many partitions and replicas there are", "leave -p and -r away");
+                    "--assignment already sets the number of partitions and the replication factor", "omit -p and -r");
         }
         List<NewTopic> topics = names.stream().map(this::topic).toList();
         List<CreateTopicResult> results;

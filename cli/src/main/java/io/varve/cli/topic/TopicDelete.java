@@ -17,7 +17,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "delete", aliases = "rm", description = "Delete topics with all their records.")
+@Command(
+        name = "delete",
+        aliases = "rm",
+        description = "Delete topics and all their records.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve topic delete orders"})
 final class TopicDelete implements Callable<Integer> {
     private final Console console;
 
@@ -30,7 +35,7 @@ final class TopicDelete implements Callable<Integer> {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "Names.")
+    @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "The topic names.")
     private List<String> names = List.of();
 
     TopicDelete(Console console) {

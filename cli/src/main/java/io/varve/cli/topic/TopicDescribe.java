@@ -21,7 +21,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "describe", aliases = "get", description = "Show topics with their partitions.")
+@Command(
+        name = "describe",
+        aliases = "get",
+        description = "Show the configs, partitions and offsets of topics.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve topic describe orders", "  varve topic describe orders --configs"})
 final class TopicDescribe implements Callable<Integer> {
     private final Console console;
 
@@ -31,10 +36,10 @@ final class TopicDescribe implements Callable<Integer> {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "Names.")
+    @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "The topic names.")
     private List<String> names = List.of();
 
-    @Option(names = "--configs", description = "Also the configs that were never set.")
+    @Option(names = "--configs", description = "Also show the configs that have their default values.")
     private boolean allConfigs;
 
     TopicDescribe(Console console) {

@@ -18,7 +18,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-@Command(name = "list", aliases = "ls", description = "List topics by name.")
+@Command(
+        name = "list",
+        aliases = "ls",
+        description = "List topics.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve topic list", "  varve topic list --regex '^orders-'"})
 final class TopicList implements Callable<Integer> {
     private final Console console;
 
@@ -32,7 +37,7 @@ final class TopicList implements Callable<Integer> {
             names = {"-r", "--regex"},
             paramLabel = "REGEX",
             defaultValue = "",
-            description = "Only topics in whose name this regular expression is found.")
+            description = "List only topics whose name contains a match of this regular expression.")
     private String regex = "";
 
     @Option(names = "--internal", description = "Also list internal topics, such as __consumer_offsets.")

@@ -28,7 +28,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "trim", description = "Delete the records before a position, on all nodes and for good.")
+@Command(
+        name = "trim",
+        description = {
+            "Permanently delete the records before an offset or a time.",
+            "The command advances the log start offset on all replicas, as kafka-delete-records does."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve topic trim orders --before @-1h --dry-run", "  varve topic trim orders:0 --before 1500"})
 final class TopicTrim implements Callable<Integer> {
     private final Console console;
 
@@ -45,17 +52,18 @@ final class TopicTrim implements Callable<Integer> {
             paramLabel = "TOPIC[:PARTITION]",
             arity = "1..*",
             converter = PartitionName.Converter.class,
-            description = "A topic, or one partition of it.")
+            description = "The partitions. A topic name selects all of its partitions.")
     private List<PartitionName> names = List.of();
 
     @Option(
             names = "--before",
             required = true,
             paramLabel = "POSITION",
-            description = "The first record that stays: end (none does), an offset, @2026-01-31T12:00:00Z or @-1h.")
+            description = "The first record to keep: an offset, a time (@2026-01-31T12:00:00Z or @-1h), or end to"
+                    + " delete all records.")
     private String before = "";
 
-    @Option(names = "--dry-run", description = "Show what would be deleted, delete nothing.")
+    @Option(names = "--dry-run", description = "Show what would be deleted without deleting it.")
     private boolean dryRun;
 
     TopicTrim(Console console) {
@@ -132,7 +140,8 @@ final class TopicTrim implements Callable<Integer> {
     }
 
     private static String sentence(TrimPlan plan) {
-        StringBuilder text = new StringBuilder("This deletes " + Units.grouped(plan.records()) + " records for good:");
+        StringBuilder text =
+                new StringBuilder("This permanently deletes " + Units.grouped(plan.records()) + " records:");
         plan.cuts().forEach((partition, cut) -> {
             if (cut.records() > 0) {
                 text.append(text.charAt(text.length() - 1) == ':' ? " " : ", ")

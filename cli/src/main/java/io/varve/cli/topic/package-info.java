@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Topics from the command line. */
+/** The {@code varve topic} commands, which create, list, describe, alter, trim and delete topics. */
 @NullMarked
 package io.varve.cli.topic;
 

@@ -29,9 +29,9 @@ class CertStatusTest {
         "mixed A A, strict A A, safe to restart with peer.tls: strict",
         "strict A A B, strict A A, not in the ca.crt of node 2",
         "plain A A, plain B B, not safe",
-        "strict A A B, strict A A B, safe to issue by it",
+        "strict A A B, strict A A B, safe to issue certificates with it",
         "strict B A B, strict A A B, keep both",
-        "strict B B, strict B B, by one authority"
+        "strict B B, strict B B, from one CA"
     })
     void shouldSayWhichStepIsSafe(String first, String second, String step) {
         assertThat(CertStatus.nextStep(List.of(node(1, first), node(2, second))))

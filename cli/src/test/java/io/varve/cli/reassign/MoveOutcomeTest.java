@@ -28,7 +28,7 @@ class MoveOutcomeTest {
     @Test
     void shouldSayThatEverythingHasArrivedOnlyIfItWasSeen() {
         assertThat(outcome(STARTED, UNCHANGED).afterEnd(List.of(partition(0, 2))))
-                .startsWith("everything has arrived");
+                .startsWith("done: ");
         assertThat(outcome(STARTED, REFUSED).afterEnd(List.of(partition(0, 2))))
                 .isEqualTo("1 reassignment completed, 1 refused");
         assertThat(outcome(STARTED).afterEnd(List.of())).startsWith("0 reassignments completed, 1 ended unchecked");

@@ -121,7 +121,7 @@ class PlanFileTest {
 
                 BROKER  RACK  REPLICAS  LEADERS  SIZE
                      4  -     0 -> 1    0 -> 1   0B -> 3.0MiB
-                1 partition changes, 3.0MiB are copied
+                1 partition changes, 3.0MiB to copy
                 """);
     }
 
