@@ -53,7 +53,7 @@ public final class AdminErrors {
                 ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
                 "topic %s has partitions 0 to %d, not %d"
                         .formatted(name, topic.get().partitions().size() - 1, partition),
-                "varve topic describe " + name + " shows them",
+                "list its partitions with varve topic describe " + name,
                 Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("topic", name, "partition", Integer.toString(partition)));
     }
@@ -71,7 +71,7 @@ public final class AdminErrors {
                 .orElseThrow(() -> new BrokerException(ErrorReasons.error(
                         ErrorReason.ERROR_REASON_BROKER_ID_NOT_REGISTERED,
                         "node " + id + " is not registered" + consequence,
-                        "varve broker list shows the nodes",
+                        "list the nodes with varve broker list",
                         Outcome.OUTCOME_NOT_APPLIED,
                         Map.of("broker", Integer.toString(id)))));
     }

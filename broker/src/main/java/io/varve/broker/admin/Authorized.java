@@ -5,12 +5,19 @@ import io.varve.broker.error.BrokerException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * An operation whose permission the broker has already checked, so that a listener can refuse a client before it decodes the request.
- * It is valid for the one request in which it was obtained.
+ * An operation whose permission the broker has already checked, so that a listener can reject a client before it
+ * decodes the request. An instance is valid only for the request in which it was obtained.
+ *
+ * @param <Q> the type of the request
+ * @param <A> the type of the response
  */
 @FunctionalInterface
 public interface Authorized<Q, A> {
 
-    /** Runs the operation on a call thread. Never blocks or throws; the future fails with a {@link BrokerException}. */
+    /**
+     * Starts the operation. This method may be called on an event loop: it never blocks or throws.
+     *
+     * @return a future that completes on any thread, or fails with a {@link BrokerException}
+     */
     CompletableFuture<A> submit(Q request);
 }

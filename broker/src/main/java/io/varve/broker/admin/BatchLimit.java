@@ -24,9 +24,9 @@ final class BatchLimit {
         }
         return Optional.of(ErrorReasons.error(
                 ErrorReason.ERROR_REASON_INVALID_CONFIG,
-                "topic %s: %s = %s is more than this node takes, %d"
+                "topic %s: %s = %s exceeds this node's limit of %d bytes per batch"
                         .formatted(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES, wanted, maxBatchBytes),
-                "set max.batch.bytes of the nodes first",
+                "raise max.batch.bytes on all nodes first",
                 Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("topic", topic, "limit", Integer.toString(maxBatchBytes))));
     }

@@ -127,8 +127,9 @@ public final class ClusterAdmin {
         if (request.getLevel() == 0 && common == 0) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
-                    "not every voter of the metadata quorum has registered, so nobody knows what they understand",
-                    "start them: varve quorum status");
+                    "the feature level cannot be raised, because not every voter of the metadata quorum has"
+                            + " registered and reported the levels that it supports",
+                    "start the missing voters; varve quorum status lists them");
         }
         CompletableFuture<Void> raised = request.getLevel() == 0 && common <= image.featureLevel()
                 ? CompletableFuture.completedFuture(null)
@@ -160,7 +161,7 @@ public final class ClusterAdmin {
         if (!nodes.hasNext()) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_QUORUM_UNAVAILABLE,
-                    "the metadata quorum has no leader that answers, so nobody can decide who votes");
+                    "the voters cannot be changed, because the metadata quorum has no leader that responds");
         }
         var forwarded = LeadVoterChangeRequest.newBuilder().setChange(request).build();
         return context.peers()

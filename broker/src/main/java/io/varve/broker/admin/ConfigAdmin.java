@@ -47,7 +47,7 @@ public final class ConfigAdmin {
         Set<String> topics = new HashSet<>();
         for (TopicConfigChange change : request.getChangesList()) {
             if (!topics.add(change.getTopic())) {
-                throw AdminErrors.invalid("changes name topic %s twice".formatted(change.getTopic()));
+                throw AdminErrors.invalid("the request names topic %s twice".formatted(change.getTopic()));
             }
         }
         return alteration(caller, request.getValidateOnly())

@@ -38,7 +38,7 @@ final class Elections {
             throw AdminErrors.invalid("a transfer must name its partitions");
         }
         if (request.getPartitionsCount() > AdminErrors.MAX_ITEMS) {
-            throw AdminErrors.invalid("partitions may have %d elements, but has %d"
+            throw AdminErrors.invalid("partitions must have at most %d elements, but has %d"
                     .formatted(AdminErrors.MAX_ITEMS, request.getPartitionsCount()));
         }
         var response = ElectLeadersResponse.newBuilder();

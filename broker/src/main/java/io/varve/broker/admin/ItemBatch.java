@@ -57,7 +57,7 @@ public final class ItemBatch<I, R> {
         if (items.size() > MAX_ITEMS) {
             return CompletableFuture.failedFuture(new BrokerException(
                     ErrorReason.ERROR_REASON_POLICY_VIOLATION,
-                    "the request names %d topics or partitions, the most is %d: split it"
+                    "the request names %d topics or partitions, but the limit is %d: split it into several requests"
                             .formatted(items.size(), MAX_ITEMS)));
         }
         if (items.size() <= AdminErrors.MAX_ITEMS) {

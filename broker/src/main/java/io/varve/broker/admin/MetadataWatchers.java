@@ -42,12 +42,18 @@ public final class MetadataWatchers implements AutoCloseable {
     private volatile long lastRoundNanos = System.nanoTime() - MERGE_WINDOW.toNanos();
     private final SteadyTimer thread;
 
-    /** The listener's end of a watch. All methods are called on the sending thread, and must not block. */
+    /**
+     * The listener's end of a watch. All methods are called on the {@code metadata-watch} thread, and must not block.
+     */
     public interface Sink {
 
-        /** Whether the client can take a response now. When this becomes true, the listener calls {@link Watch#resume}. */
+        /**
+         * Returns whether the client can accept a response now. When this becomes true, the listener must call {@link
+         * Watch#resume}.
+         */
         boolean isReady();
 
+        /** Sends one response. It is called only after {@link #isReady} has returned true. */
         void send(WatchMetadataResponse response);
 
         /** Ends the watch after {@link #send} has thrown. */

@@ -43,7 +43,7 @@ public record PartitionDescriptions(LeaderQueries leaders) {
                 ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE,
                 "partition %s:%d has no leader since epoch %d"
                         .formatted(topic, partition.partition(), partition.leaderEpoch()),
-                "start a node that holds it: one of "
+                "start a node that hosts a replica: one of "
                         + (partition.elr().isEmpty() ? partition.replicas() : partition.elr()),
                 Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("topic", topic, "partition", Integer.toString(partition.partition())));

@@ -126,7 +126,7 @@ public final class PartitionListings {
             case PARTITION_FILTER_OFFLINE -> !partition.hasLeader();
             case PARTITION_FILTER_NOT_PREFERRED_LEADER -> hasOtherThanPreferredLeader(partition);
             case PARTITION_FILTER_UNSPECIFIED, UNRECOGNIZED ->
-                throw AdminErrors.invalid("filters has an element that this node does not know");
+                throw AdminErrors.invalid("filters contains a value that this node does not support");
         };
     }
 
@@ -151,7 +151,7 @@ public final class PartitionListings {
                 int colon = text.lastIndexOf(':');
                 return new PageCursor(text.substring(0, colon), Integer.parseInt(text.substring(colon + 1)));
             } catch (IllegalArgumentException | StringIndexOutOfBoundsException e) {
-                throw AdminErrors.invalid("page_token is not one that a node gave out: " + token);
+                throw AdminErrors.invalid("page_token is not a token that a node has issued: " + token);
             }
         }
 

@@ -121,8 +121,8 @@ public final class PlacementAdmin {
                             member.getNodeId() == id && member.getRole() != QuorumRole.QUORUM_ROLE_OBSERVER)) {
                 throw new BrokerException(ErrorReasons.error(
                         ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                        "node " + id + " has a vote in the metadata quorum",
-                        "give its vote to another node first: varve quorum replace " + id + " OTHER_ID",
+                        "node " + id + " is a voter in the metadata quorum",
+                        "make another node a voter in its place first: varve quorum replace " + id + " OTHER_ID",
                         Outcome.OUTCOME_NOT_APPLIED,
                         Map.of("broker", Integer.toString(id))));
             }

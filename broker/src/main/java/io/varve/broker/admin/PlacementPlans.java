@@ -43,7 +43,7 @@ record PlacementPlans(LeaderQueries leaders, Executor calls) {
             }
         }
         for (int node : request.getLeavingNodesList()) {
-            AdminErrors.requireNode(image, node, ", so it cannot leave");
+            AdminErrors.requireNode(image, node, ", so no replicas can be moved off it");
         }
         Set<Integer> leaving = Set.copyOf(request.getLeavingNodesList());
         checkReplicas(image, leaving, request.getReplicationFactor());
@@ -60,7 +60,7 @@ record PlacementPlans(LeaderQueries leaders, Executor calls) {
         if (replicas < 0 || replicas > staying) {
             throw new BrokerException(ErrorReasons.error(
                     ErrorReason.ERROR_REASON_INVALID_REPLICATION_FACTOR,
-                    "replication_factor must be 0 to %d, the number of nodes that stay, but is %d"
+                    "replication_factor must be 0 to %d, the number of remaining nodes, but is %d"
                             .formatted(staying, replicas)));
         }
     }

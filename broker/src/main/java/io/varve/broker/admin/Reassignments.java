@@ -126,8 +126,9 @@ record Reassignments(LeaderQueries leaders) {
                     .map(ReplicaState::getNodeId)
                     .toList();
             if (!tooSlow.isEmpty()) {
-                listing.setWaitsFor(WaitReasons.named(tooSlow) + " to catch up, but producers write faster than that"
-                        + (move.bytesPerSecond() > 0 ? ": only a higher limit ends it" : ""));
+                listing.setWaitsFor(WaitReasons.named(tooSlow)
+                        + " to catch up, but producers write faster than the data is copied"
+                        + (move.bytesPerSecond() > 0 ? ": raise the throttle to let the reassignment finish" : ""));
             }
             return listing.build();
         });

@@ -162,7 +162,7 @@ public final class SecurityAdmin {
                         .map(acl -> SecurityProtos.storedRule(acl, image().rules()))
                         .toList());
         if (change.added().isEmpty() && change.removed().isEmpty()) {
-            throw AdminErrors.invalid("no rule is to come or to go");
+            throw AdminErrors.invalid("the request neither adds nor removes an ACL");
         }
         String what = "added " + change.added() + ", removed " + change.removed();
         return change(caller, change, what, ChangeRulesResponse.getDefaultInstance());
@@ -270,7 +270,7 @@ public final class SecurityAdmin {
                         if (response != null) {
                             all.addNodes(response.getCertificate());
                         } else {
-                            all.addNodesBuilder().setNodeId(id).setProblem("it does not answer");
+                            all.addNodesBuilder().setNodeId(id).setProblem("the node does not respond");
                         }
                     }
                     return all.build();

@@ -29,7 +29,7 @@ public final class StaleMetadata {
                 "node " + nodeId + " has no contact with the metadata quorum, so its metadata " + age(age.toMillis()),
                 age.toMillis(),
                 0,
-                "`varve cluster health` probes the nodes and names the voters to start");
+                "run `varve cluster health`, which probes the nodes and names the voters to start");
     }
 
     static ClusterProblem of(ClusterSnapshot cluster) {
@@ -57,7 +57,8 @@ public final class StaleMetadata {
             return problem(
                     REASON,
                     "broker=" + self,
-                    "node %d takes node %d for the leader of the metadata quorum, but gets no answer from it (%s), so its metadata %s"
+                    ("node %d considers node %d the leader of the metadata quorum, but gets no response from"
+                                    + " it (%s), so its metadata %s")
                             .formatted(self, leader, survey.error(leader).orElse(NodeSurvey.NO_RESPONSE), age(ageMs)),
                     ageMs,
                     0,
@@ -101,13 +102,13 @@ public final class StaleMetadata {
                 .toList();
         String recovery = RECOVERY.formatted(survivor(serving.isEmpty() ? intact : serving));
         if (needsRecovery(cluster)) {
-            return "unless the lost disks can be brought back: " + recovery;
+            return "unless the lost disks can be restored: " + recovery;
         }
         int majority = majority(cluster);
         if (intact.size() - silent.size() < majority) {
             boolean refused =
                     silent.stream().allMatch(voter -> survey.error(voter).equals(Optional.of(NodeSurvey.REFUSED)));
-            return "start %s%s: %d of the %d voters must run; if the disks of too many are gone for good, %s"
+            return "start %s%s: %d of the %d voters must run; if too many of their disks are permanently lost, %s"
                     .formatted(
                             WaitReasons.named(silent),
                             refused ? "" : ", or restore the network to node " + survey.self(),
@@ -119,10 +120,11 @@ public final class StaleMetadata {
             List<Integer> starting = intact.stream()
                     .filter(voter -> !serving.contains(voter) && !silent.contains(voter))
                     .toList();
-            return "see the log of %s for what the start waits for; if their disks were replaced, %s"
+            return "check the log of %s to see what the startup is waiting for; if their disks were replaced, %s"
                     .formatted(WaitReasons.named(starting), recovery);
         }
-        return "enough voters run: if this lasts longer than an election, check that they reach each other's Raft ports";
+        return "enough voters are running; if this lasts longer than an election, check that they can"
+                + " reach each other's Raft ports";
     }
 
     /** Whether so many voters have lost their disks that the others can never form a majority. */

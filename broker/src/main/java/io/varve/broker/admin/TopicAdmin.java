@@ -208,8 +208,8 @@ public final class TopicAdmin {
     private CompletableFuture<CreatePartitionsResult> extend(
             Caller caller, MorePartitions topic, boolean validateOnly) {
         if (TopicNames.isReserved(topic.getName())) {
-            String message =
-                    "topic " + topic.getName() + " belongs to the cluster itself, which counts on its partitions";
+            String message = "topic " + topic.getName()
+                    + " is an internal topic, and its number of partitions cannot be changed";
             return CompletableFuture.completedFuture(
                     notExtended(topic, ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION, message)));
         }

@@ -83,13 +83,13 @@ final class TopicConfigChanges {
     private static Optional<Error> mistake(TopicConfigChange change) {
         if (change.getSetCount() == 0 && change.getUnsetCount() == 0) {
             return Optional.of(
-                    invalid(change, "topic " + change.getTopic() + ": a change that neither sets nor unsets a config"));
+                    invalid(change, "topic " + change.getTopic() + ": the change neither sets nor unsets a config"));
         }
         int names = change.getSetCount() + change.getUnsetCount();
         if (names > MAX_NAMES) {
             return Optional.of(invalid(
                     change,
-                    "topic %s: a change of %d configs, there are %d"
+                    "topic %s: the change names %d configs, but only %d configs exist"
                             .formatted(
                                     change.getTopic(),
                                     names,

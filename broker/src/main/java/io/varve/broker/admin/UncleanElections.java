@@ -93,7 +93,7 @@ final class UncleanElections {
                     ErrorReason.ERROR_REASON_ELECTION_NOT_NEEDED,
                     "partition %s/%d needs no recovery, because node %d leads it"
                             .formatted(name, number, partition.leader()),
-                    "`varve partition state %s:%d` shows its replicas".formatted(name, number)));
+                    "list its replicas with `varve partition state %s:%d`".formatted(name, number)));
         }
         return survey.ask(new ReplicaId(topic.orElseThrow().id(), number), partition);
     }
@@ -135,7 +135,7 @@ final class UncleanElections {
             throw unavailable(
                     name,
                     found.silent()
-                            .map(silent -> whyNot(silent) + ", which may be the best one")
+                            .map(silent -> whyNot(silent) + ", and that replica may be the best one")
                             .orElse("all of its replicas are down or damaged"));
         }
         return found.recommended();
@@ -145,7 +145,7 @@ final class UncleanElections {
         return switch (answer.state()) {
             case RECOVERY_REPLICA_STATE_DAMAGED -> "its replica on node " + answer.node() + " is damaged";
             case RECOVERY_REPLICA_STATE_SILENT ->
-                "node " + answer.node() + " counts as alive but did not describe its log";
+                "node " + answer.node() + " is not fenced, but did not describe its log";
             default -> "node " + answer.node() + " is down";
         };
     }
@@ -158,7 +158,7 @@ final class UncleanElections {
     }
 
     private static String hint(String name) {
-        return "`varve partition recover " + name + "` shows its replicas";
+        return "list its replicas with `varve partition recover " + name + "`";
     }
 
     private static CompletableFuture<List<RecoveryResult>> submit(Controller controller, List<Choice> choices) {

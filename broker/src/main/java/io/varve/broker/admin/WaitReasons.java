@@ -17,14 +17,14 @@ public final class WaitReasons {
     public static String forLeader(MetadataImage image, PartitionImage p) {
         List<Integer> able = p.isr().isEmpty() ? p.elr() : p.isr();
         if (able.isEmpty()) {
-            return "no replica is known to hold every record, so the logs of " + named(p.replicas())
+            return "no replica is known to have every committed record, so the logs of " + named(p.replicas())
                     + " must be compared";
         }
         List<Integer> gone =
                 able.stream().filter(node -> !image.isEligible(node)).toList();
         return gone.isEmpty()
                 ? "the controller has not yet elected one of nodes " + nodes(able)
-                : oneOf(gone) + " holds every record and does not take part";
+                : oneOf(gone) + " has every committed record but is unavailable";
     }
 
     /** Says what a reassignment needs in order to finish. */
@@ -38,7 +38,7 @@ public final class WaitReasons {
         List<Integer> gone =
                 behind.stream().filter(node -> !image.isEligible(node)).toList();
         if (!gone.isEmpty()) {
-            return named(gone) + " to take part";
+            return named(gone) + " to become available";
         }
         if (!behind.isEmpty()) {
             return named(behind) + " to catch up";
@@ -46,7 +46,7 @@ public final class WaitReasons {
         List<Integer> missing =
                 move.to().stream().filter(node -> !p.isr().contains(node)).toList();
         return missing.isEmpty()
-                ? "the controller to end it"
+                ? "the controller to complete the reassignment"
                 : "more of nodes " + nodes(move.to()) + " to be in sync: " + nodes(missing)
                         + (missing.size() == 1 ? " is not" : " are not");
     }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Administration of topics, configs, placement, the quorum and security, and the metadata that clients read. */
+/**
+ * Administrative operations on topics, configs, replica placement, the metadata quorum and security, and the metadata
+ * that clients read. {@link io.varve.broker.admin.AdminOperations} is the entry point.
+ */
 @NullMarked
 package io.varve.broker.admin;
 

@@ -82,7 +82,7 @@ public final class InternalTopic {
         return node == 0
                 ? notAvailable(
                         subject + " has no coordinator: " + topic.partitionName(topic.shardOf(key)) + " has no leader",
-                        "try again soon; varve cluster health says what is wrong")
+                        "try again soon; if the error persists, run varve cluster health")
                 : withCoordinator(
                         ErrorReasons.error(
                                 ErrorReason.ERROR_REASON_NOT_COORDINATOR,

@@ -107,15 +107,15 @@ public final class InternalTopicCreator {
         int registered = now.brokers().size();
         if (registered < wanted) {
             return notAvailable(
-                    topic.keyType() + "s need " + wanted + " nodes, of which " + registered + " have registered so far",
-                    "start the others; varve broker list shows the registered nodes");
+                    topic.keyType() + "s need " + wanted + " nodes, but only " + registered + " have registered so far",
+                    "start the remaining nodes; varve broker list shows the registered nodes");
         }
         for (BrokerImage broker : now.brokers().values()) {
             if (broker.features().max() < featureLevel) {
                 return notAvailable(
-                        topic.keyType() + "s need all nodes on this release, and node " + broker.id()
-                                + " is on an older one",
-                        "upgrade it first");
+                        topic.keyType() + "s need all nodes to run this release, but node " + broker.id()
+                                + " runs an older one",
+                        "upgrade that node first");
             }
         }
         return null;

@@ -3,12 +3,15 @@ package io.varve.broker.data;
 
 import org.jspecify.annotations.Nullable;
 
-/** The state of the node's disk, as it affects appends. It is asked for every batch and must not block. <i>Thread-safe.</i> */
+/**
+ * Tells the append path whether the node's disk can accept more records. The node implements this interface. Its
+ * methods are called for every batch, on any thread, and must not block. <i>Thread-safe.</i>
+ */
 public interface AppendGate {
-    /** How long producers should pause because the disk is nearly full; 0 if it is not. */
+    /** Returns how many milliseconds producers should pause because the disk is nearly full, or 0 if it is not. */
     int throttleMillis();
 
-    /** One sentence that says why appends are refused with DISK_FULL; null while they are accepted. */
+    /** Returns the message with which appends are rejected as DISK_FULL, or null while appends are accepted. */
     @Nullable
     String refusal();
 }

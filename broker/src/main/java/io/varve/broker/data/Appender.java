@@ -199,7 +199,7 @@ public final class Appender implements AutoCloseable {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
                     "partition " + topic.name() + "-" + partition
-                            + " belongs to the cluster itself, which alone writes to it");
+                            + " belongs to an internal topic, which clients cannot write to");
         }
         return plane.lookup.partition(topic, partition);
     }
@@ -210,13 +210,13 @@ public final class Appender implements AutoCloseable {
             throw refused(
                     ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS,
                     partition,
-                    "acks " + batch.acks() + " is none of NONE, LEADER, ALL");
+                    "acks must be NONE, LEADER or ALL, but is " + batch.acks());
         }
         if (batch.timeoutMs() < 0) {
             throw refused(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
                     partition,
-                    "timeout_ms " + batch.timeoutMs() + " is below 0");
+                    "timeout_ms must be 0 or more, but is " + batch.timeoutMs());
         }
         String diskFull = plane.disk.refusal();
         if (diskFull != null) {

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-/** Records latencies once per batch or delivery. It is called on loops and must not block. <i>Thread-safe.</i> */
+/**
+ * Receives the latencies of appends and reads, once per batch or delivery. The node implements this interface for its
+ * metrics. Its methods are called on loops, and must not block. <i>Thread-safe.</i>
+ */
 public interface DataTimes {
-    /** The time from the arrival of a batch until it met its producer's acks. */
+    /** Records the time from the arrival of a batch until the producer's {@code acks} level was met. */
     void appended(long nanos);
 
-    /** The time that it took to get committed batches from memory or from the disk. */
+    /** Records the time that it took to read committed batches from memory or from the disk. */
     void read(long nanos);
 }

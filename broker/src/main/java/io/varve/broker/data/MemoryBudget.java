@@ -69,7 +69,8 @@ public final class MemoryBudget {
             Kind kind, long usedBytes, long limitBytes, int waiting, boolean isExhausted, List<Holder> largest) {
         /** One sentence for operators. */
         public String describe() {
-            return "the %s budget is exhausted (%d of %d bytes) and %d connections wait; the largest holders are %s"
+            return ("the %s budget is exhausted (%d of %d bytes) and %d connections are waiting; the largest"
+                            + " holders are %s")
                     .formatted(
                             kind.label(),
                             usedBytes,

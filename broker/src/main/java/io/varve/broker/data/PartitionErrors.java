@@ -86,24 +86,26 @@ final class PartitionErrors {
 
     private static Map<RejectReason, String> hints() {
         Map<RejectReason, String> hints = new EnumMap<>(RejectReason.class);
-        String refresh = "refresh the metadata and go to the leader that it names";
+        String refresh = "refresh the metadata and send the request to the current leader";
         hints.put(RejectReason.NOT_LEADER_OR_FOLLOWER, refresh);
         hints.put(RejectReason.FENCED_LEADER_EPOCH, refresh);
-        hints.put(RejectReason.UNKNOWN_LEADER_EPOCH, "try again: this node is about to learn of it");
+        hints.put(RejectReason.UNKNOWN_LEADER_EPOCH, "try again: this node has not received the new leader epoch yet");
         hints.put(RejectReason.LEADER_NOT_AVAILABLE, "try again soon");
         hints.put(RejectReason.INVALID_REQUIRED_ACKS, "use acks=all, or a producer without idempotence");
         hints.put(
                 RejectReason.INVALID_TIMESTAMP,
-                "set the producer's clock right, or let the leader stamp the topic (message.timestamp.type=LogAppendTime)");
-        hints.put(RejectReason.UNKNOWN_PRODUCER_ID, "begin a new producer epoch once nothing is outstanding");
-        hints.put(RejectReason.INVALID_PRODUCER_EPOCH, "a newer instance of this producer is at work");
+                "correct the producer's clock, or let the leader set the timestamps"
+                        + " (message.timestamp.type=LogAppendTime)");
+        hints.put(RejectReason.UNKNOWN_PRODUCER_ID, "start a new producer epoch once no batches are in flight");
+        hints.put(RejectReason.INVALID_PRODUCER_EPOCH, "close this producer: a newer instance has fenced it");
         hints.put(
                 RejectReason.DISK_FULL,
-                "delete topics, lower their retention, or give the node a larger disk; producers go on by themselves then");
-        hints.put(RejectReason.KAFKA_STORAGE_ERROR, "look into the node's log");
+                "delete topics, lower their retention, or give the node a larger disk; producers then"
+                        + " resume automatically");
+        hints.put(RejectReason.KAFKA_STORAGE_ERROR, "check the node's log");
         hints.put(RejectReason.THROTTLING_QUOTA_EXCEEDED, "try again with fewer batches in flight");
-        hints.put(RejectReason.OFFSET_OUT_OF_RANGE, "start from the beginning or the end");
-        hints.put(RejectReason.LOG_TRUNCATED, "read on from the end offset that the error names");
+        hints.put(RejectReason.OFFSET_OUT_OF_RANGE, "read from the beginning or the end of the partition");
+        hints.put(RejectReason.LOG_TRUNCATED, "continue reading from the end offset that the error names");
         return hints;
     }
 }

@@ -22,9 +22,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds this node's replicas, and explains from the metadata why one is not here. <i>Thread-safe</i>; no method blocks. */
 public final class PartitionLookup {
-    /** The replicas on this node. It is asked for every batch. <i>Thread-safe.</i> */
+    /**
+     * Looks up the replicas on this node. The node implements this interface. It is called for every batch, on any
+     * thread, and must not block. <i>Thread-safe.</i>
+     */
     public interface Replicas {
-        /** Returns null if this node has no replica of the partition. */
+        /** Returns this node's replica of the partition, or null if it has none. */
         @Nullable
         Partition find(UUID topicId, int partition);
     }
@@ -82,7 +85,7 @@ public final class PartitionLookup {
                 known.hasLeader()
                         ? ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER
                         : ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE,
-                "partition %s-%d: leader is node %d in epoch %d (0 for none), not this node"
+                "partition %s-%d: the leader is node %d in epoch %d (0 means no leader), not this node"
                         .formatted(topic.name(), partition, known.leader(), known.leaderEpoch()));
         throw new BrokerException(withLeader(elsewhere, topic.id(), partition));
     }
@@ -122,7 +125,7 @@ public final class PartitionLookup {
         return error(
                 ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_ID,
                 "there is no topic with id " + Uuids.toText(id),
-                "it was deleted, perhaps created again: refresh the metadata",
+                "refresh the metadata: the topic was deleted, and may have been recreated",
                 Map.of("topicId", Uuids.toText(id)));
     }
 

@@ -159,7 +159,7 @@ public final class PartitionQueries {
                                         throw new BrokerException(
                                                 ErrorReason.ERROR_REASON_INVALID_REQUEST,
                                                 "partition " + partition.name()
-                                                        + ": a query without beginning, end, timestamp_ms or offset");
+                                                        + ": the query must set one of beginning, end, timestamp_ms and offset");
                                 }))
                 .handle((found, failure) -> failure != null
                         ? result(query)

@@ -16,12 +16,18 @@ public final class ReadHandle implements AutoCloseable {
     /** In the metadata of LOG_TRUNCATED: the offset up to which the log may agree with what the client has read. */
     public static final String END_OFFSET = "endOffset";
 
-    /** Receives what is read, in order, on the partition's loop. An implementation enqueues and returns. */
+    /**
+     * Receives the deliveries of one partition in offset order. Its methods are called on the partition's loop, so an
+     * implementation must hand the work to another thread instead of blocking.
+     */
     public interface Listener {
-        /** The listener owns the delivery's buffer, also after the handle was closed. An empty delivery carries only the offsets. */
+        /**
+         * Receives the next batches. The listener owns the delivery's buffer and must release it, even after the handle
+         * was closed. An empty delivery carries only the partition's offsets.
+         */
         void onDelivery(Delivery delivery);
 
-        /** The read has ended. The listener still has to close the handle. */
+        /** Reports the error that ended the read. The listener must still close the handle. */
         void onEnd(Error error);
     }
 

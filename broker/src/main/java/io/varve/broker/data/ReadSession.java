@@ -28,9 +28,14 @@ import java.util.concurrent.CompletableFuture;
  * guarded by the budget's lock. No method blocks.
  */
 public final class ReadSession implements AutoCloseable {
-    /** Disconnects a client that does not read. It is called on any thread, and must not block. */
+    /** Disconnects a client that has stopped reading its responses. It is called on any thread, and must not block. */
     public interface StallListener {
-        /** @param othersWait whether the connection must be closed at once, because other clients need its memory */
+        /**
+         * Reports a stalled client. The call is repeated until the client reads again or the session is closed.
+         *
+         * @param why the error to send to the client
+         * @param othersWait whether the connection must be closed at once, because other clients need its memory
+         */
         void onStall(Error why, boolean othersWait);
     }
 
@@ -87,7 +92,7 @@ public final class ReadSession implements AutoCloseable {
             if (plane.readers.get() >= plane.limits().readersMax()) {
                 throw new BrokerException(
                         ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
-                        "clients are reading " + plane.readers + " partitions on this node, the limit is "
+                        "clients are reading " + plane.readers + " partitions on this node, and the limit is "
                                 + plane.limits().readersMax(),
                         "close unused consumers, or add nodes");
             }
@@ -308,7 +313,9 @@ public final class ReadSession implements AutoCloseable {
         boolean othersWait = stalled.compareTo(plane.limits().contendedStallTimeout()) >= 0 && budget.isContended();
         if (othersWait || stalled.compareTo(plane.limits().stallTimeout()) >= 0) {
             String why = "the client has not read its records for " + stalled.toSeconds() + " s"
-                    + (othersWait ? ", and holds " + account.heldBytes() + " bytes that other clients wait for" : "");
+                    + (othersWait
+                            ? ", and holds " + account.heldBytes() + " bytes that other clients are waiting for"
+                            : "");
             onStall.onStall(ErrorReasons.error(ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED, why), othersWait);
         }
     }

@@ -88,12 +88,13 @@ public final class RecordAppends {
         if (request.getAcks() == Acks.UNRECOGNIZED) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS,
-                    "topic " + topic.name() + ": acks " + request.getAcksValue()
-                            + " is none of 1 (NONE), 2 (LEADER), 3 (ALL)");
+                    "topic " + topic.name() + ": acks must be 1 (NONE), 2 (LEADER) or 3 (ALL), but is "
+                            + request.getAcksValue());
         }
         if (request.getRecordsCount() == 0) {
             throw new BrokerException(
-                    ErrorReason.ERROR_REASON_INVALID_REQUEST, "topic " + topic.name() + ": no records to append");
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    "topic " + topic.name() + ": the request has no records to append");
         }
         if (TopicConfigCatalog.isCompacted(topic)) {
             requireKeys(topic, request);
@@ -112,8 +113,8 @@ public final class RecordAppends {
         if (throttleMillis > 0) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
-                    caller.principal() + " is " + throttleMillis
-                            + " ms ahead of their quota: wait for as long as throttle_ms says");
+                    caller.principal() + " has exceeded its quota: wait " + throttleMillis
+                            + " ms (throttle_ms) before the next request");
         }
     }
 
@@ -123,8 +124,7 @@ public final class RecordAppends {
             if (key(request.getRecords(i)) == null) {
                 throw new BrokerException(ErrorReasons.error(
                         ErrorReason.ERROR_REASON_INVALID_RECORD,
-                        "topic " + topic.name() + " is compacted, which keeps the last record of each key: "
-                                + label(request, i),
+                        "topic " + topic.name() + " is compacted, so every record needs a key: " + label(request, i),
                         "give every record a key, or set cleanup.policy=delete",
                         Outcome.OUTCOME_NOT_APPLIED,
                         Map.of("topic", topic.name(), RECORD, Integer.toString(i))));
@@ -221,7 +221,7 @@ public final class RecordAppends {
                 if (record.hasTimestampMs()
                         && Long.toString(record.getTimestampMs()).equals(refused)) {
                     return error.toBuilder()
-                            .setMessage(error.getMessage() + "; it is that of " + label(request, i))
+                            .setMessage(error.getMessage() + "; the timestamp is that of " + label(request, i))
                             .putMetadata(RECORD, Integer.toString(i))
                             .build();
                 }
@@ -239,9 +239,9 @@ public final class RecordAppends {
             if (!builder.tryAppend(timestamp, buffer(key(record)), buffer(value(record)), headers(record))) {
                 throw new BrokerException(ErrorReasons.error(
                         ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
-                        "partition " + partition.name() + ": a batch of at least "
+                        "partition " + partition.name() + ": the batch reaches at least "
                                 + (builder.estimatedSizeBytes() + record.getSerializedSize()) + " bytes with "
-                                + label(request, i) + ", the limit is " + partition.maxBatchBytes(),
+                                + label(request, i) + ", and the limit is " + partition.maxBatchBytes(),
                         "send fewer or smaller records per call, or raise max.message.bytes of the topic",
                         Outcome.OUTCOME_NOT_APPLIED,
                         Map.of("limit", Integer.toString(partition.maxBatchBytes()), RECORD, Integer.toString(i))));

@@ -75,13 +75,13 @@ public final class RecordDeletions {
         if (TopicNames.isReserved(item.getTopic())) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
-                    "partition " + partition.name() + " belongs to the cluster itself, which needs its records");
+                    "partition " + partition.name() + " belongs to an internal topic, whose records cannot be deleted");
         }
         if (item.getBeforeOffset() < Partition.HIGH_WATERMARK) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "partition " + partition.name() + ": before_offset is " + item.getBeforeOffset()
-                            + ", not -1 or more");
+                    "partition " + partition.name() + ": before_offset must be -1 or more, but is "
+                            + item.getBeforeOffset());
         }
         return plane.queries().found(partition, partition.trim(item.getBeforeOffset()));
     }

@@ -111,11 +111,11 @@ final class RecordRead implements ReadHandle.Listener {
 
     private CompletableFuture<ReadResponse> local(Caller caller, TopicAccess topic, ReadRequest request) {
         if (offset < 0) {
-            throw invalid("offset " + offset + " is below 0");
+            throw invalid("offset must be 0 or more, but is " + offset);
         }
         if (maxRecords < 0 || maxBytes < 0 || request.getMaxWaitMs() < 0) {
-            throw invalid("max_records " + request.getMaxRecords() + ", max_bytes " + request.getMaxBytes()
-                    + " and max_wait_ms " + request.getMaxWaitMs() + " must not be below 0");
+            throw invalid("max_records, max_bytes and max_wait_ms must be 0 or more, but are " + request.getMaxRecords()
+                    + ", " + request.getMaxBytes() + " and " + request.getMaxWaitMs());
         }
         var wanted = new io.varve.replication.ReadRequest(offset, Append.ANY_EPOCH, maxBytes, maxBytes);
         ReadHandle opened = session.open(topic, request.getPartition(), wanted, this);
@@ -160,7 +160,8 @@ final class RecordRead implements ReadHandle.Listener {
             } catch (InvalidBatchException e) { // The producer's records are malformed, although the CRC is right.
                 response.completeExceptionally(new BrokerException(
                         ErrorReason.ERROR_REASON_CORRUPT_MESSAGE,
-                        "partition " + partition + ": a batch at or after offset " + offset + ": " + e.getMessage()));
+                        "partition " + partition + ": a batch at or after offset " + offset + " is corrupt: "
+                                + e.getMessage()));
             } catch (RuntimeException | java.lang.Error e) { // The client must get a response in every case.
                 response.completeExceptionally(e);
             } finally {

@@ -6,9 +6,12 @@ import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.Outcome;
 
-/** Is told once of every batch that was certainly not appended. Called on loops, so an implementation must not block. <i>Thread-safe.</i> */
+/**
+ * Receives one report for every batch that was certainly not appended. The node implements this interface for its
+ * metrics and its log. Its methods are called on loops, and must not block. <i>Thread-safe.</i>
+ */
 public interface RefusedBatches {
-    /** How a batch reached the node. */
+    /** The API through which a batch reached the node. */
     enum Path {
         KAFKA,
         GRPC_STREAM,
@@ -16,7 +19,7 @@ public interface RefusedBatches {
     }
 
     /**
-     * Where a batch came from.
+     * The origin of a batch.
      *
      * @param clientId untrusted text; empty if the client did not send one
      * @param host the client's address
@@ -28,12 +31,14 @@ public interface RefusedBatches {
     }
 
     /**
+     * Reports one rejected batch.
+     *
      * @param reason the name of an error reason, such as INVALID_RECORD
-     * @param detail may contain untrusted text
+     * @param detail the error message, which may contain untrusted text
      */
     void refused(Sender sender, String reason, String detail);
 
-    /** Ignores an error after which the batch may be in the log. */
+    /** Reports a failed append, unless its outcome is indeterminate: such a batch may be in the log. */
     default void failed(Sender sender, Error error) {
         if (error.getOutcome() != Outcome.OUTCOME_INDETERMINATE) {
             refused(sender, ErrorReasons.name(error.getReason()), error.getMessage());

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Appends, reads and offset queries, with their ACLs, quotas, memory budgets and metrics. Every protocol uses the same ones. */
+/**
+ * The data path that all protocols share: appends, reads and offset queries, with their ACL checks, quotas, memory
+ * budgets and metrics. {@link io.varve.broker.data.DataPlane} is the entry point.
+ */
 @NullMarked
 package io.varve.broker.data;
 

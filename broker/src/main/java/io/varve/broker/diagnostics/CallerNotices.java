@@ -56,7 +56,7 @@ final class CallerNotices {
         return HealthCheck.problem(
                 BEYOND_END,
                 "group=" + group,
-                "group %s has committed offset %d of %s, which ends at %d, so it may skip new records%s"
+                "group %s has committed offset %d for %s, which ends at %d, so it may skip new records%s"
                         .formatted(
                                 group,
                                 first.getCommitted(),
@@ -67,7 +67,8 @@ final class CallerNotices {
                                         : "; " + found.partitions() + " partitions of the topic are affected"),
                 -1,
                 found.partitions(),
-                "stop its consumers, then `varve group reset-offsets %s -t %s --to %d --execute`, or an earlier offset to read what was written since"
+                ("stop its consumers, then run `varve group reset-offsets %s -t %s --to %d --execute`, or"
+                                + " choose an earlier offset to read the records that were written in the meantime")
                         .formatted(group, partition, first.getEndOffset()));
     }
 
@@ -79,6 +80,7 @@ final class CallerNotices {
                 "at least " + partitions + " more committed offsets are beyond the end of their partitions",
                 -1,
                 partitions,
-                "reset those above, and the next ones are named; `varve group lag GROUP` shows offsets and ends");
+                "reset the offsets above to see the next ones; `varve group lag GROUP` shows the"
+                        + " committed and end offsets");
     }
 }

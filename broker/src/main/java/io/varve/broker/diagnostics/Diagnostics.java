@@ -66,7 +66,8 @@ public final class Diagnostics {
                 + (request.getGroup().isEmpty() ? 0 : 1);
         if (subjects > 1 || (request.hasPartition() && request.getTopic().isEmpty())) {
             throw AdminErrors.invalid(
-                    "one of topic, node_id and group can be asked about at a time, and a partition only with its topic");
+                    "the request must set at most one of topic, node_id and group, and may set partition"
+                            + " only with topic");
         }
         if (!request.getTopic().isEmpty()) {
             caller.require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, request.getTopic());

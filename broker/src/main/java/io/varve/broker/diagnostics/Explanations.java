@@ -52,9 +52,11 @@ final class Explanations {
     }
 
     ExplainResponse ofCluster(DescribeClusterResponse health) {
-        String summary = health.getAliveNodesCount() + " of " + image.brokers().size() + " nodes take part; "
+        String summary = health.getAliveNodesCount() + " of " + image.brokers().size() + " nodes are alive; "
                 + health.getPartitions().getTotal() + " partitions, "
-                + (health.getHealthy() ? "all with a leader and all replicas in sync" : "see what is wrong");
+                + (health.getHealthy()
+                        ? "all with a leader and all replicas in sync"
+                        : "with the problems listed below");
         return response(summary, health.getProblemsList(), health.getNoticesList());
     }
 
@@ -64,17 +66,17 @@ final class Explanations {
         int led = NodeListings.count(image, p -> p.leader() == id);
         int inSync = NodeListings.count(image, p -> p.isr().contains(id));
         String state = switch (NodeListings.status(broker)) {
-            case NODE_STATUS_ALIVE -> cluster.isMissing(id) ? "does not serve" : "takes part";
-            case NODE_STATUS_SHUTTING_DOWN -> "is being stopped";
-            case NODE_STATUS_DIRECTORY_OFFLINE -> "does not take part: its data directory failed";
-            default -> "does not take part";
+            case NODE_STATUS_ALIVE -> cluster.isMissing(id) ? "is not serving" : "is alive";
+            case NODE_STATUS_SHUTTING_DOWN -> "is shutting down";
+            case NODE_STATUS_DIRECTORY_OFFLINE -> "is fenced: its data directory failed";
+            default -> "is fenced";
         };
         List<ClusterProblem> problems = new ArrayList<>(about(id, health.getProblemsList()));
         if (problems.isEmpty()) {
             replicasBehind(id).ifPresent(problems::add);
         }
         return response(
-                "node %d %s; %sit holds %d partitions, %d of them in sync, and leads %d"
+                "node %d %s; %sit hosts %d partitions, %d of them in sync, and leads %d"
                         .formatted(
                                 id, state, cluster.isStale() ? "according to stale metadata " : "", held, inSync, led),
                 problems,
@@ -171,15 +173,15 @@ final class Explanations {
         String stale = cluster.isStale() ? "according to stale metadata, " : "";
         if (all.size() == 1) {
             PartitionImage p = all.get(0);
-            return stale + name + ":" + p.partition() + " is led by "
-                    + (p.hasLeader() ? "node " + p.leader() : "nobody") + "; of nodes "
-                    + WaitReasons.nodes(p.replicas())
-                    + " in sync are " + (p.isr().isEmpty() ? "none" : WaitReasons.nodes(p.isr()));
+            return stale + name + ":" + p.partition() + " "
+                    + (p.hasLeader() ? "is led by node " + p.leader() : "has no leader")
+                    + "; its replicas are on nodes " + WaitReasons.nodes(p.replicas()) + ", and its ISR is "
+                    + (p.isr().isEmpty() ? "empty" : WaitReasons.nodes(p.isr()));
         }
         return stale + name + " has " + all.size() + " partitions, "
                 + (troubled == 0
                         ? "all with a leader and all replicas in sync"
-                        : troubled + " of them with something wrong"
+                        : troubled + " of them with problems"
                                 + (troubled > MAX_PARTITIONS ? "; the first " + MAX_PARTITIONS + " are shown" : ""));
     }
 
@@ -192,7 +194,7 @@ final class Explanations {
         return HealthCheck.problem(
                 "DISK_FULL",
                 "broker=" + leader,
-                "%d partitions of %s refuse appends, because the disk of their leader, node %d, is full"
+                "%d partitions of %s reject appends, because the disk of their leader, node %d, is full"
                         .formatted(led, topic, leader),
                 UNKNOWN,
                 led,
@@ -204,10 +206,10 @@ final class Explanations {
         return HealthCheck.problem(
                 "LEADER_NOT_AVAILABLE",
                 "partition=" + label,
-                label + " can neither be read nor written, since "
+                label + " can neither be read nor written, because "
                         + (p.hasLeader()
-                                ? "its leader, node " + p.leader() + ", does not serve"
-                                : "nobody leads it: " + WaitReasons.forLeader(image, p)),
+                                ? "its leader, node " + p.leader() + ", is not serving"
+                                : "it has no leader: " + WaitReasons.forLeader(image, p)),
                 since(p.replicas()),
                 1,
                 cluster.isStale() ? HealthCheck.RESTORE_QUORUM : NextSteps.forOfflinePartition(cluster, topic, p));
@@ -232,7 +234,7 @@ final class Explanations {
                 "partition=" + label,
                 label + " has " + inSync + " replicas in sync"
                         + (refuses
-                                ? ", and needs " + p.effectiveMinIsr() + " for writes with acks=all, which wait"
+                                ? ", and needs " + p.effectiveMinIsr() + " for writes with acks=all, which are blocked"
                                 : " and should have " + (inSync + missing.size()))
                         + ": " + lags.stream().map(Lag::cause).collect(Collectors.joining("; ")),
                 since(missing),
@@ -245,7 +247,7 @@ final class Explanations {
         if (cluster.isDown(node)) {
             String error =
                     cluster.survey().error(node).map(text -> " (" + text + ")").orElse("");
-            return new Lag(name + " does not take part" + error, NextSteps.start(List.of(node)));
+            return new Lag(name + " is unavailable" + error, NextSteps.start(List.of(node)));
         }
         Optional<LinkFailure> link = cluster.survey().linkFailure(p.leader(), node);
         if (link.isPresent()) {
@@ -262,7 +264,7 @@ final class Explanations {
         if (image.broker(node)
                 .filter(b -> b.isDamaged(new ReplicaId(topic.id(), p.partition())))
                 .isPresent()) {
-            return new Lag("the copy of " + name + " is damaged and must be rebuilt", check);
+            return new Lag("the replica on " + name + " is damaged and must be rebuilt", check);
         }
         ReplicaState state = seen.getReplicasList().stream()
                 .filter(replica -> replica.getNodeId() == node)
@@ -272,9 +274,10 @@ final class Explanations {
             case REPLICA_SESSION_CATCH_UP, REPLICA_SESSION_STREAM -> streaming(name, state, check);
             case REPLICA_SESSION_PROBE, REPLICA_SESSION_TRUNCATING ->
                 new Lag(
-                        name + " and its leader, node " + p.leader() + ", have not yet found where their logs match",
+                        name + " and its leader, node " + p.leader()
+                                + ", have not yet found the offset up to which their logs match",
                         check);
-            default -> new Lag("its leader, node " + p.leader() + ", does not tell how far " + name + " is", check);
+            default -> new Lag("its leader, node " + p.leader() + ", reports no progress for " + name, check);
         };
     }
 
@@ -286,11 +289,11 @@ final class Explanations {
         String behind = name + " is " + state.getLagRecords() + " records behind";
         if (state.getFallsBehind() && state.getBytesPerSecond() > 0) {
             return new Lag(
-                    behind + ", and producers write faster than it copies",
+                    behind + ", and producers write faster than it replicates",
                     "slow the producers down, or check the disk and the network of " + name);
         }
         return state.getBytesPerSecond() > 0
-                ? new Lag(behind + " and catches up at " + state.getBytesPerSecond() + " bytes/s", "")
+                ? new Lag(behind + " and is catching up at " + state.getBytesPerSecond() + " bytes/s", "")
                 : new Lag(behind, check);
     }
 
@@ -304,11 +307,11 @@ final class Explanations {
         return HealthCheck.problem(
                 "REASSIGNMENT",
                 "partition=" + label,
-                label + " moves from nodes " + WaitReasons.nodes(move.from()) + " to nodes "
-                        + WaitReasons.nodes(move.to()) + "; waits for " + WaitReasons.ofMove(image, p),
+                label + " is being reassigned from nodes " + WaitReasons.nodes(move.from()) + " to nodes "
+                        + WaitReasons.nodes(move.to()) + "; waiting for " + WaitReasons.ofMove(image, p),
                 UNKNOWN,
                 1,
-                "`varve reassign status " + topic.name() + "` shows how far");
+                "`varve reassign status " + topic.name() + "` shows the progress");
     }
 
     private long since(Collection<Integer> nodes) {

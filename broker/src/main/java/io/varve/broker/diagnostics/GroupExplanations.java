@@ -39,7 +39,7 @@ final class GroupExplanations {
         String state =
                 group.getState().name().substring("GROUP_STATE_".length()).toLowerCase(Locale.ROOT);
         return ExplainResponse.newBuilder()
-                .setSummary("%s is %s: %d members, %d partitions, %d records to read"
+                .setSummary("%s is %s: %d members, %d partitions, a lag of %d records"
                         .formatted(name, state, group.getMembersCount(), group.getOffsetsCount(), lag))
                 .addAllProblems(problems(name, group, lag, oldestMs))
                 .addAllNotices(notices(name, group))
@@ -66,7 +66,7 @@ final class GroupExplanations {
             problems.add(problem(
                     group,
                     "GROUP_WITHOUT_MEMBERS",
-                    name + " has no members, and " + lag + " records wait for it",
+                    name + " has no members and a lag of " + lag + " records",
                     oldestMs,
                     "start its consumers"));
         }
@@ -92,9 +92,11 @@ final class GroupExplanations {
                     .ifPresent(member -> notices.add(problem(
                             group,
                             "GROUP_RECONCILING",
-                            name + " waits for " + label(member) + " to give up partitions that others are to read",
+                            name + " is waiting for " + label(member)
+                                    + " to release partitions that are assigned to other members",
                             UNKNOWN,
-                            "it does when it has committed, or loses them with its session")));
+                            "wait for the member to commit its offsets and release them; otherwise it loses them"
+                                    + " when its session expires")));
         }
         long idle = group.getMembersList().stream()
                 .filter(member -> member.getAssignedCount() == 0 && member.getTargetCount() == 0)
@@ -103,10 +105,10 @@ final class GroupExplanations {
             notices.add(problem(
                     group,
                     "MEMBERS_WITHOUT_PARTITIONS",
-                    idle + " of " + group.getMembersCount() + " members of " + name + " read nothing: there are only "
-                            + group.getOffsetsCount() + " partitions",
+                    idle + " of " + group.getMembersCount() + " members of " + name
+                            + " have no partition assigned: there are only " + group.getOffsetsCount() + " partitions",
                     UNKNOWN,
-                    "more partitions: `varve topic alter TOPIC --partitions N`"));
+                    "add partitions: `varve topic alter TOPIC --partitions N`"));
         }
         return notices;
     }

@@ -115,7 +115,7 @@ final class HealthCheck {
             answer.addNotices(problem);
         } else if (NodeProblems.isLostDisk(problem) && cluster.isStale()) { // Only a quorum can replace a voter.
             answer.addProblems(problem.toBuilder()
-                    .setMessage("node " + node + " has lost the disk that held its vote in the metadata quorum")
+                    .setMessage("node " + node + " is a voter of the metadata quorum and has lost its disk")
                     .setNextStep(
                             StaleMetadata.needsRecovery(cluster)
                                     ? StaleMetadata.nextStep(cluster)
@@ -192,8 +192,8 @@ final class HealthCheck {
                         "node " + member.getNodeId() + " does not answer the leader of the metadata quorum",
                         member.getLastContactMs(),
                         0,
-                        "check that the other voters can resolve and reach its Raft port; if the disk with its vote is gone for good: `varve quorum replace "
-                                + member.getNodeId() + "`");
+                        "check that the other voters can resolve and reach its Raft port; if its disk is"
+                                + " permanently lost: `varve quorum replace " + member.getNodeId() + "`");
             }
         }
     }
@@ -205,18 +205,18 @@ final class HealthCheck {
         String what;
         String next;
         if (!report.getStarting().isEmpty()) {
-            what = " runs, but has not finished its start: " + report.getStarting();
-            next = cluster.isStale() ? RESTORE_QUORUM : "if its start does not finish, see its log";
+            what = " is running, but has not finished starting: " + report.getStarting();
+            next = cluster.isStale() ? RESTORE_QUORUM : "if the startup does not finish, check the node's log";
         } else if (broker.liveness().directoryOffline()) {
             reason = "KAFKA_STORAGE_ERROR";
             what = " took its data directory offline after a failure"
                     + (report.hasDisk() ? "; " + report.getDisk().getMessage() : "");
-            next = "see to its disk, then start it again";
+            next = "repair or replace its disk, then start it again";
         } else if (broker.liveness().shuttingDown()) {
             what = " was stopped";
             next = "start it again; `varve broker list`";
         } else if (survey.isServing(id)) {
-            what = " runs, but the controller has fenced it"
+            what = " is running, but the controller has fenced it"
                     + survey.linkFailure(id, image.controller().nodeId())
                             .map(link -> "; its link to the controller fails: " + link.getError())
                             .orElse("");
@@ -277,7 +277,7 @@ final class HealthCheck {
                 UNKNOWN,
                 replicas,
                 NextSteps.FREE_SPACE
-                        + (full ? "; appends are refused until then" : "; producers are slowed down until then"));
+                        + (full ? "; appends are refused until then" : "; producers are throttled until then"));
     }
 
     /** A damaged replica is being rebuilt if its partition has a leader. */
@@ -290,13 +290,14 @@ final class HealthCheck {
         addProblem(
                 "REPLICA_DAMAGED",
                 "broker=" + broker.id(),
-                "node " + broker.id() + " has " + all + " damaged copies"
-                        + (alone == 0 ? "" : ", " + alone + " of them of partitions that nobody leads"),
+                "node " + broker.id() + " has " + all + " damaged replicas"
+                        + (alone == 0 ? "" : ", " + alone + " of them in partitions that have no leader"),
                 UNKNOWN,
                 all,
                 alone == 0
-                        ? "the node's log names the files; `varve why TOPIC` shows whether they are being copied from their leaders"
-                        : "start a node that has another copy, or restore the files that the node's log names");
+                        ? "the node's log names the files; `varve why TOPIC` shows whether the replicas are being"
+                                + " rebuilt from their leaders"
+                        : "start a node that has another replica, or restore the files that the node's log names");
     }
 
     private void partitionProblems() {
@@ -318,16 +319,16 @@ final class HealthCheck {
             addProblem(
                     "NOT_ENOUGH_REPLICAS",
                     "",
-                    counts.getUnderMinIsr() + " partitions have fewer replicas in sync than min.insync.replicas",
+                    counts.getUnderMinIsr() + " partitions have fewer in-sync replicas than min.insync.replicas",
                     since,
                     counts.getUnderMinIsr(),
-                    "writes with acks=all wait; " + replicaStep("--under-min-isr"));
+                    "writes with acks=all are blocked; " + replicaStep("--under-min-isr"));
         }
         if (counts.getUnderReplicated() > 0) {
             addProblem(
                     "UNDER_REPLICATED",
                     "",
-                    counts.getUnderReplicated() + " partitions have fewer replicas in sync than replicas",
+                    counts.getUnderReplicated() + " partitions have replicas that are out of sync",
                     since,
                     counts.getUnderReplicated(),
                     replicaStep("--under-replicated"));
@@ -356,11 +357,13 @@ final class HealthCheck {
                     .forEach(broker -> answer.addNotices(problem(
                             "LISTENER_MISSING",
                             "broker=" + broker.id(),
-                            "node %d has no listener %s, as others have: whoever comes through it cannot reach what this node leads"
+                            ("node %d has no listener %s, although other nodes do: clients of that listener cannot"
+                                            + " reach the partitions that this node leads")
                                     .formatted(broker.id(), listener),
                             UNKNOWN,
                             NodeListings.count(image, p -> p.leader() == broker.id()),
-                            "name it in the node's settings; if they do, its log says why it is not there")));
+                            "add the listener to the node's settings; if it is already configured, check the node's"
+                                    + " log for why it did not start")));
         }
     }
 

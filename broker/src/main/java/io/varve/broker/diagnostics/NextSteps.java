@@ -16,7 +16,7 @@ import java.util.List;
  */
 final class NextSteps {
 
-    static final String FREE_SPACE = "delete topics, lower their retention, or give it a larger disk";
+    static final String FREE_SPACE = "delete topics, lower their retention, or give the node a larger disk";
 
     private NextSteps() {}
 
@@ -25,10 +25,10 @@ final class NextSteps {
         return switch (probeError) {
             case NodeSurvey.REFUSED -> "start node " + node;
             case NodeSurvey.UNKNOWN_HOST ->
-                "start node " + node + " if it does not run; otherwise make its host name resolve";
+                "start node " + node + " if it is not running; otherwise make its host name resolve";
             default ->
                 "start node " + node
-                        + " if it does not run; otherwise it is frozen or cut off: resume it, or restore its network";
+                        + " if it is not running; otherwise it is frozen or cut off: resume it, or restore its network";
         };
     }
 
@@ -66,6 +66,6 @@ final class NextSteps {
     }
 
     static String start(List<Integer> nodes) {
-        return "start " + WaitReasons.named(nodes) + ", or see why not: `varve why " + nodes.get(0) + "`";
+        return "start " + WaitReasons.named(nodes) + ", or find the cause with `varve why " + nodes.get(0) + "`";
     }
 }

@@ -10,7 +10,8 @@ import java.util.Set;
 /** Turns the warnings of a node that still serves into problems and notices of the cluster. */
 public final class NodeProblems {
 
-    public static final String NO_ACLS = "security is on, but whoever is let in may do everything";
+    public static final String NO_ACLS =
+            "security is on, but ACLs are not enforced, so every authenticated client has full access";
 
     private static final String EXPIRING = "CERTIFICATE_EXPIRING";
     private static final String EXHAUSTED = "_BUDGET_EXHAUSTED";
@@ -38,7 +39,7 @@ public final class NodeProblems {
         return problem(
                 nodeId,
                 UNPROTECTED,
-                "whoever reaches its " + port + " may do everything",
+                "any client that can reach its " + port + " has full access",
                 "listen on loopback only, or set security: on (docs/security.md)");
     }
 
@@ -50,7 +51,7 @@ public final class NodeProblems {
     public static ClusterProblem exhausted(int nodeId, MemoryBudget.Usage budget) {
         String cause = budget.kind() == MemoryBudget.Kind.READ
                 ? "stalled consumers are disconnected automatically; if they are only slow"
-                : "check with `varve why` whether their partitions wait for a replica or a disk; if not";
+                : "check with `varve why` whether their partitions are waiting for a replica or a disk; if not";
         return problem(
                 nodeId,
                 budget.kind() + EXHAUSTED,

@@ -30,11 +30,11 @@ final class PendingChangeNotices {
             notices.add(HealthCheck.problem(
                     "FEATURE_LEVEL",
                     "",
-                    "every node understands feature level " + commonLevel + ", the cluster uses level "
+                    "every node supports feature level " + commonLevel + ", but the cluster uses level "
                             + image.featureLevel(),
                     UNKNOWN,
                     0,
-                    "when no node is to go back to the release before: `varve cluster upgrade`"));
+                    "when you no longer need to downgrade any node, finalize the upgrade: `varve cluster upgrade`"));
         }
         return notices;
     }
@@ -71,16 +71,17 @@ final class PendingChangeNotices {
                                 .distinct()
                                 .count()
                         == 1
-                ? "; waits for " + WaitReasons.ofMove(image, moving.get(0))
+                ? "; waiting for " + WaitReasons.ofMove(image, moving.get(0))
                 : "";
         notices.add(HealthCheck.problem(
                 "REASSIGNMENT",
                 "",
-                (moving.size() == 1 ? "1 partition is" : moving.size() + " partitions are")
-                        + " on the way to other nodes" + waits,
+                (moving.size() == 1 ? "1 partition is" : moving.size() + " partitions are") + " being reassigned"
+                        + waits,
                 UNKNOWN,
                 moving.size(),
-                "`varve reassign status` shows how far, `varve reassign cancel` gives up"));
+                "`varve reassign status` shows the progress, and `varve reassign cancel --all` cancels"
+                        + " the reassignments"));
     }
 
     private static void duty(MetadataImage image, BrokerImage broker, List<ClusterProblem> notices) {
@@ -90,7 +91,7 @@ final class PendingChangeNotices {
                     "BROKER_REJOINED",
                     "broker=" + id,
                     "node " + id
-                            + " was removed from the cluster, but was started again and gets replicas of new topics",
+                            + " was removed from the cluster, but was started again and is assigned replicas of new topics",
                     UNKNOWN,
                     NodeListings.count(image, p -> p.replicas().contains(id)),
                     "`varve broker remove " + id + "` removes it again, `varve broker remove " + id
@@ -101,20 +102,20 @@ final class PendingChangeNotices {
                 notices.add(HealthCheck.problem(
                         "BROKER_DRAINED",
                         "broker=" + id,
-                        "node " + id + " is to lead nothing",
+                        "node " + id + " is drained, so leadership is moved to other nodes",
                         UNKNOWN,
                         NodeListings.count(image, p -> p.leader() == id),
-                        "ends when it starts again, or with `varve broker drain " + id + " --undo`"));
+                        "restart the node, or end the drain with `varve broker drain " + id + " --undo`"));
             case LEAVE -> {
                 int left = NodeListings.count(image, p -> p.replicas().contains(id));
                 notices.add(HealthCheck.problem(
                         "BROKER_LEAVING",
                         "broker=" + id,
-                        "node " + id + " is to leave the cluster, and holds " + left + " partitions",
+                        "node " + id + " is being decommissioned, and hosts " + left + " partitions",
                         UNKNOWN,
                         left,
-                        "`varve broker remove " + id + "` goes on with it, `varve broker remove " + id
-                                + " --undo` keeps it"));
+                        "`varve broker remove " + id + "` continues the decommission, and `varve broker remove " + id
+                                + " --undo` cancels it"));
             }
             case ALL -> {}
         }

@@ -46,7 +46,7 @@ final class ReplicaCountNotices {
                             + " are named here",
                     -1,
                     0,
-                    "correct those above, and the next ones are named"));
+                    "fix the topics above to see the next ones"));
         }
         return notices;
     }
@@ -88,7 +88,7 @@ final class ReplicaCountNotices {
                 .max()
                 .orElse(0);
         int wanted = Math.max(first.minIsr(), widest);
-        String lower = "`varve topic alter %s --set min.insync.replicas=%d` accepts it"
+        String lower = "`varve topic alter %s --set min.insync.replicas=%d` accepts the lower durability"
                 .formatted(topic.name(), first.wantedReplicas().size());
         String nextStep = first.move()
                         .filter(move -> move.from().size() >= first.minIsr())

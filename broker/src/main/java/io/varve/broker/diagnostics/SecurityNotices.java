@@ -45,7 +45,7 @@ record SecurityNotices(SecurityImage image, List<ClusterProblem> aclsAndUsers, L
                                 ACL,
                                 "the ACL \"" + printable(String.join(" ", AclWords.of(acl))) + "\" can never match: "
                                         + cause,
-                                "create the ACL that was meant, then `" + AclWords.removal(acl) + "`"))
+                                "create the intended ACL, then run `" + AclWords.removal(acl) + "`"))
                         .stream())
                 .toList();
         List<ClusterProblem> users = image.users().values().stream()
@@ -86,7 +86,7 @@ record SecurityNotices(SecurityImage image, List<ClusterProblem> aclsAndUsers, L
         return notice(
                 QUOTA,
                 "the quota of " + name + " can never apply: " + cause,
-                "set the quota that was meant, then `varve quota set " + name + " --produce none --consume none`");
+                "set the intended quota, then run `varve quota set " + name + " --produce none --consume none`");
     }
 
     private static Stream<ClusterProblem> bounded(List<ClusterProblem> all, String kind, String command) {
@@ -97,7 +97,7 @@ record SecurityNotices(SecurityImage image, List<ClusterProblem> aclsAndUsers, L
                         Stream.of(notice(
                                 all.get(0).getReason(),
                                 all.size() + " " + kind + " can never match, of which " + NAMED_MAX + " are named here",
-                                "`varve " + command + " list` shows all")));
+                                "`varve " + command + " list` shows all of them")));
     }
 
     private static String printable(String text) {

@@ -57,16 +57,16 @@ public final class BrokerException extends RuntimeException {
         if (cause instanceof TimeoutException) {
             return ErrorReasons.error(
                     ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
-                    "the cluster did not finish this in time",
-                    "look whether it happened before trying again",
+                    "the cluster did not complete the request in time",
+                    "check whether the request took effect before you retry it",
                     Outcome.OUTCOME_INDETERMINATE,
                     Map.of());
         }
         String id = Long.toString(ThreadLocalRandom.current().nextLong(1L << 40), 36);
-        LOG.error("failure {}", id, cause);
+        LOG.error("unexpected error in a request, failure {}", id, cause);
         return ErrorReasons.error(
                 ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR,
-                "the node failed at this request; its log has the cause under failure " + id,
+                "the node failed to handle this request; its log has the cause under failure " + id,
                 "",
                 Outcome.OUTCOME_INDETERMINATE,
                 Map.of("failure", id));

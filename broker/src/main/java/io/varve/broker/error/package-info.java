@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How the broker reports failures to listeners. */
+/**
+ * The exception with which the broker reports a failed request to a listener, and helpers for futures that fail with
+ * it.
+ */
 @NullMarked
 package io.varve.broker.error;
 

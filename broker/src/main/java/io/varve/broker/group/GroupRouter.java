@@ -87,7 +87,7 @@ final class GroupRouter {
                 .toArray()) {
             if (node == 0) {
                 parts.add(CompletableFuture.completedFuture(incomplete(InternalTopic.notAvailable(
-                        "some groups have no coordinator at this moment", "varve cluster health says why"))));
+                        "some groups currently have no coordinator", "find the cause with varve cluster health"))));
             } else if (mayCall(node, request)) {
                 parts.add(call(caller, node, call -> call.setListGroups(request))
                         .thenApply(ForwardGroupCallResponse::getListGroups)
@@ -181,7 +181,7 @@ final class GroupRouter {
         return ErrorReasons.error(
                 ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND,
                 "there is no group " + group,
-                "see: varve group list",
+                "list the groups with varve group list",
                 Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("group", group));
     }

@@ -81,7 +81,7 @@ public final class LocalGroups {
             case REQUEST_NOT_SET ->
                 CompletableFuture.failedFuture(new BrokerException(
                         ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
-                        "a call about groups that this release does not know"));
+                        "another node forwarded a group request that this release does not support"));
         };
         return filled.thenApply(done -> response.build());
     }

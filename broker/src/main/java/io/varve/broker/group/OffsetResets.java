@@ -34,7 +34,7 @@ record OffsetResets(GroupRouter groups, PartitionLookup lookup, PartitionQueries
 
     CompletableFuture<ResetOffsetsResponse> reset(Caller caller, ResetOffsetsRequest request) {
         if (request.getResetsCount() == 0) {
-            throw refused(request.getGroup(), "no position to reset");
+            throw refused(request.getGroup(), "the request has no offsets to reset");
         }
         List<OffsetReset> wanted = eachPartition(request);
         return groups.describe(
@@ -62,8 +62,8 @@ record OffsetResets(GroupRouter groups, PartitionLookup lookup, PartitionQueries
                 ErrorReason.ERROR_REASON_NON_EMPTY_GROUP,
                 "group " + group.getGroup() + " has " + group.getMembersCount()
                         + (group.getMembersCount() == 1 ? " member" : " members")
-                        + ", who would go on as before and commit over it",
-                "stop them first, or remove them: varve group remove-member " + group.getGroup(),
+                        + ", whose next commit would overwrite the reset offsets",
+                "stop the consumers first, or remove them: varve group remove-member " + group.getGroup(),
                 Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("group", group.getGroup(), "members", Integer.toString(group.getMembersCount())));
     }
@@ -73,7 +73,7 @@ record OffsetResets(GroupRouter groups, PartitionLookup lookup, PartitionQueries
         List<OffsetReset> all = new ArrayList<>();
         for (OffsetReset reset : request.getResetsList()) {
             if (reset.getPositionCase() == OffsetReset.PositionCase.POSITION_NOT_SET) {
-                throw refused(request.getGroup(), "topic " + reset.getTopic() + ": a reset without a position");
+                throw refused(request.getGroup(), "topic " + reset.getTopic() + ": the reset has no target position");
             }
             TopicImage topic = lookup.topic(reset.getTopic());
             if (reset.hasPartition()) {

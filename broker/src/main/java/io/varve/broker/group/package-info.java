@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Operations on consumer groups: authorization, routing to the coordinator, lag and offset resets. */
+/**
+ * Operations on consumer groups. This package authorizes each request, routes it to the group's coordinator, computes
+ * lag, and resets committed offsets.
+ */
 @NullMarked
 package io.varve.broker.group;
 

@@ -6,10 +6,15 @@ import io.varve.proto.internal.v1.InspectPartitionResponse;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** Queries the leader of a partition, on whichever node it is. <i>Thread-safe</i>, and never blocking. */
+/**
+ * Queries the leader of a partition, whether that is this node or another one. No method blocks. <i>Thread-safe.</i>
+ */
 @FunctionalInterface
 public interface LeaderQueries {
 
-    /** Describes a partition that has a leader. Never fails: if the leader does not answer, the response has an error instead of a view. */
+    /**
+     * Returns the leader's view of a partition, which must have a leader. The future completes on any thread and never
+     * fails: if the leader does not respond, the response has an error instead of a view.
+     */
     CompletableFuture<InspectPartitionResponse> partition(UUID topicId, PartitionImage partition);
 }

@@ -18,41 +18,51 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** The state of this node outside the metadata image. The node implements it. No method blocks. <i>Thread-safe.</i> */
+/**
+ * The state of this node that is not in the metadata image. The node implements this interface, and the broker calls it
+ * on any thread. No method may block, and futures may complete on any thread. <i>Thread-safe.</i>
+ */
 public interface LocalNodeState {
 
-    /** The ids of the metadata quorum's voters, as far as this node knows them. */
+    /** Returns the node ids of the metadata quorum's voters, as far as this node knows them. */
     Set<Integer> voters();
 
-    /** The nodes that may lead the quorum: its voters, then the other configured voters. */
+    /** Returns the nodes that may lead the quorum: its current voters, followed by the other configured voters. */
     List<Integer> voterCandidates();
 
-    /** The quorum as this node's voter sees it. Fails if this node has no vote. */
+    /** Returns this voter's view of the quorum. The future fails if this node is not a voter. */
     CompletableFuture<DescribeQuorumResponse> quorum();
 
-    /** Changes the voters. Fails with a {@link BrokerException}, whose reason is NOT_CONTROLLER unless this node leads the quorum. */
+    /**
+     * Changes the voters. The future fails with a {@link BrokerException}, whose reason is NOT_CONTROLLER if this node
+     * does not lead the quorum.
+     */
     CompletableFuture<ChangeVotersResponse> changeVoters(ChangeVotersRequest request);
 
-    /** Describes a partition that this node leads. For any other partition, the response has an error. Never fails. */
+    /**
+     * Describes a partition that this node leads. For any other partition, the response has an error. The future never
+     * fails.
+     */
     CompletableFuture<InspectPartitionResponse> partition(UUID topicId, int partition);
 
-    /** Completes when this node's replicas have applied the metadata up to this index. */
+    /** Returns a future that completes when this node's replicas have applied the metadata up to this index. */
     CompletableFuture<Void> whenApplied(long metadataIndex);
 
-    /** How long this node has had no contact with the metadata quorum; empty while it has contact. */
+    /** Returns how long this node has had no contact with the metadata quorum, or empty while it has contact. */
     Optional<Duration> metadataAge();
 
-    /** The disk, the traffic and the problems of this node. */
+    /** Returns this node's disk state, traffic and problems. */
     InspectDiskResponse report();
 
-    /** The disk alone, which is cheap enough for an event loop. */
+    /** Returns only the disk state. Unlike {@link #report}, this is cheap enough to call on an event loop. */
     NodeDisk disk();
 
-    /** The settings that this node was started with. */
+    /** Returns the settings that this node was started with. */
     List<ConfigValue> settings();
 
-    /** Every setting that a node accepts. */
+    /** Returns the description of every setting that a node accepts. */
     List<ConfigKey> settingKeys();
 
+    /** Returns the description of this node's certificate and of the CAs that it trusts. */
     NodeCertificate certificate();
 }

@@ -124,7 +124,8 @@ public final class NodeQueries implements LeaderQueries {
         return peers.call(node, ReadSettingsRequest.getDefaultInstance(), ReadSettingsResponse.class, TIMEOUT)
                 .thenApply(ReadSettingsResponse::getConfigsList)
                 .exceptionally(failure -> {
-                    throw new BrokerException(silent(node, "node " + node + " does not tell its settings", failure));
+                    throw new BrokerException(
+                            silent(node, "the settings of node " + node + " could not be read", failure));
                 });
     }
 
@@ -214,14 +215,14 @@ public final class NodeQueries implements LeaderQueries {
     }
 
     private static Error unanswered(int node, String role, Throwable failure) {
-        return silent(node, "node %d, %s, does not tell this node about it".formatted(node, role), failure);
+        return silent(node, "node %d, %s, did not respond to this node".formatted(node, role), failure);
     }
 
     private static Error silent(int node, String message, Throwable failure) {
         return ErrorReasons.error(
                 ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
                 message + ": " + text(failure),
-                "varve broker list shows whether it is alive",
+                "check whether the node is alive with varve broker list",
                 Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("broker", Integer.toString(node)));
     }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Queries for state that only one node has, such as the offsets of a leader or the free space of a disk. */
+/**
+ * Queries for state that only one node has, such as the offsets of a leader or the free space of a disk. This node is
+ * queried directly, and other nodes through their peer ports.
+ */
 @NullMarked
 package io.varve.broker.inspection;
 

@@ -2,20 +2,28 @@
 package io.varve.broker.listener;
 
 /**
- * Counts the calls of every listener. It is called on the thread that handles the call, and must not block. Payload bytes are those of
- * record batches, and 0 for other messages. <i>Thread-safe.</i>
+ * Receives the events of every listener's calls, for the node's metrics. Its methods are called on the thread that
+ * handles the call, and must not block. {@code payloadBytes} is the size of the record batches in a message, and 0 for
+ * a message without any. <i>Thread-safe.</i>
  */
 public interface CallObserver {
 
-    /** Counts nothing. */
+    /** An observer that ignores all events. */
     CallObserver NONE = new CallObserver() {};
 
+    /** Reports the start of a call. */
     default void started(String method) {}
 
+    /** Reports one message from the client. */
     default void received(String method, int payloadBytes) {}
 
+    /** Reports one message to the client. */
     default void sent(String method, int payloadBytes) {}
 
-    /** @param status the gRPC status code's name; CANCELLED also when the connection was lost */
+    /**
+     * Reports the end of a call.
+     *
+     * @param status the name of the gRPC status code; CANCELLED also when the connection was lost
+     */
     default void ended(String method, String status) {}
 }

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.listener;
 
-/** A port on which the node serves clients. <i>Thread-safe.</i> */
+/**
+ * A port on which the node serves clients over one protocol. For a graceful shutdown, the node calls {@link #drain},
+ * {@link #awaitIdle} and {@link #close}, in that order. <i>Thread-safe.</i>
+ */
 public interface ClientListener extends AutoCloseable {
-    /** The bound port. */
+    /** Returns the port that the listener is bound to. */
     int port();
 
     /** Stops accepting connections. Requests in flight continue. */
     void drain();
 
-    /** Blocks until the requests in flight have ended, or for this long. */
+    /** Blocks until the requests in flight have ended, or until {@code nanos} nanoseconds have passed. */
     default void awaitIdle(long nanos) throws InterruptedException {}
 
     /** Closes all connections. */

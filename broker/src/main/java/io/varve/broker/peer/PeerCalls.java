@@ -11,21 +11,25 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Calls the services of {@code varve.internal.v1} on other nodes. <i>Thread-safe</i>; no method blocks. */
+/**
+ * Calls the {@code varve.internal.v1} services of other nodes. The node implements this interface. No method blocks.
+ * <i>Thread-safe.</i>
+ */
 public interface PeerCalls {
     /**
-     * Sends one request. Its type selects the method.
+     * Sends one request to a node. The type of the request selects the RPC.
      *
-     * <p>The future completes on any thread. It fails with a {@link BrokerException} if the other node reported an error, and with
-     * {@link Unreachable} if no response arrived within the timeout.
+     * @return a future that completes on any thread. It fails with a {@link BrokerException} if the other node reported
+     *     an error, and with {@link Unreachable} if no response arrived within the timeout.
      */
     <R extends Message> CompletableFuture<R> call(int nodeId, Message request, Class<R> responseType, Duration timeout);
 
-    /** The id of this node. */
+    /** Returns the id of this node. */
     int self();
 
     /**
-     * Forwards a client's request to a leader. Every failure is a {@link BrokerException}.
+     * Forwards a client's request to a leader. Unlike {@link #call}, the future fails only with a {@link
+     * BrokerException}; an unreachable node is reported as NETWORK_EXCEPTION.
      *
      * @param ifLost the outcome to report if the request was sent and no response arrived
      */
@@ -35,7 +39,7 @@ public interface PeerCalls {
             if (BrokerException.unwrap(failure) instanceof Unreachable lost) {
                 throw new BrokerException(ErrorReasons.error(
                         ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
-                        "node " + self() + " could not pass this on to the leader, node " + nodeId + ": "
+                        "node " + self() + " could not forward the request to the leader, node " + nodeId + ": "
                                 + lost.getMessage(),
                         "try again soon",
                         lost.wasSent ? ifLost : Outcome.OUTCOME_NOT_APPLIED,

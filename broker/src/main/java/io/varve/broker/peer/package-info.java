@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Calls to other nodes. */
+/**
+ * Requests to other nodes: single calls, forwarding to a leader, and requests whose items are split among several
+ * nodes.
+ */
 @NullMarked
 package io.varve.broker.peer;
 

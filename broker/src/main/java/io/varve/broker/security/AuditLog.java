@@ -90,7 +90,7 @@ public final class AuditLog {
         try {
             lines.accept(JSON.writeValueAsString(line));
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException("texts and numbers are JSON", e);
+            throw new IllegalStateException("a map of strings and numbers is always valid JSON", e);
         }
     }
 }

@@ -75,7 +75,7 @@ public final class Authentication {
                 : "the certificate of " + credential.principal() + " " + problem;
         if (!why.isEmpty()) {
             control.audit().loginFailed(credential.principal(), origin, why);
-            throw refused(why, "varve cert client NAME makes another one");
+            throw refused(why, "create a new certificate with varve cert client NAME");
         }
         return new Caller(control, credential, origin);
     }
@@ -124,8 +124,8 @@ public final class Authentication {
                 default ->
                     throw new BrokerException(
                             ErrorReason.ERROR_REASON_UNSUPPORTED_SASL_MECHANISM,
-                            "the authorization header is of a kind that is unknown here",
-                            "use Basic, or Varve with a token of LoginService");
+                            "the scheme of the authorization header is not supported",
+                            "use the scheme Basic, or the scheme Varve with a token from LoginService");
             };
         } catch (BrokerException refusal) {
             return CompletableFuture.failedFuture(refusal);
@@ -139,8 +139,9 @@ public final class Authentication {
         }
         if (connection.requiresLogin()) {
             throw refused(
-                    "this listener wants to know who calls",
-                    "say who you are: --user NAME --password-file FILE, --cert FILE --cert-key FILE, or --profile NAME");
+                    "this listener requires authentication",
+                    "authenticate with --user NAME --password-file FILE, --cert FILE --cert-key FILE, or"
+                            + " --profile NAME");
         }
         return anonymous(connection.origin());
     }
@@ -151,7 +152,7 @@ public final class Authentication {
                 .map(credential -> new Caller(control, credential, origin))
                 .orElseThrow(() -> new BrokerException(
                         ErrorReason.ERROR_REASON_LOGIN_EXPIRED,
-                        "the token has ended, or is not one of this node",
+                        "the token has expired or is no longer valid, or another node issued it",
                         "log in again"));
     }
 
@@ -159,15 +160,18 @@ public final class Authentication {
         if (connection.isLocal() && owner.isToken(token)) {
             return new Caller(control, Credential.of(Asker.OWNER), connection.origin());
         }
-        String why = "that is not the word in this node's owner file";
+        String why = "the token does not match this node's owner file";
         control.audit().loginFailed(Asker.OWNER, connection.origin(), why);
-        throw refused(why, "the node writes another at each start, and takes it from its own machine only");
+        throw refused(
+                why,
+                "read the current owner file on the node's own machine: the node writes a new token at"
+                        + " each start, and accepts it only from local clients");
     }
 
     private CompletableFuture<Caller> byBasic(String value, HttpConnection connection) {
         if (connection.tls() == null && !connection.isLocal()) {
             throw refused(
-                    "a password came in the clear, and was not looked at",
+                    "the password was sent over an unencrypted connection, and was not checked",
                     "use a listener with TLS, and change the password");
         }
         String[] parts = decoded(value).split(":", 2);
@@ -182,7 +186,7 @@ public final class Authentication {
             if (failure != null) {
                 throw new BrokerException(
                         ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
-                        "too many log in at this moment",
+                        "too many logins are in progress",
                         "try again soon");
             }
             return verified(user.orElseThrow(() -> refused(ifWrong, "")), origin);

@@ -44,8 +44,8 @@ public final class OpenCalls {
             ended.run();
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
-                    principal + " would have " + open + " open calls at this node, the limit is " + MOST,
-                    "close what is not used, or give programs users of their own");
+                    principal + " would have " + open + " open calls on this node, and the limit is " + MOST,
+                    "close unused clients, or give each application its own user");
         }
         return ended;
     }

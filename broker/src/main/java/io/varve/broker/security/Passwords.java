@@ -90,7 +90,7 @@ public final class Passwords implements AutoCloseable {
         CompletableFuture<Optional<UserImage>> verdict;
         try {
             if (waiting.merge(from.host(), 1, Integer::sum) > WAITING_OF_AN_ADDRESS) {
-                throw new RejectedExecutionException(from.host() + " leaves no room for others");
+                throw new RejectedExecutionException("too many password checks from " + from.host() + " are waiting");
             }
             verdict = CompletableFuture.supplyAsync(
                     () -> known(name, password).or(() -> verify(name, password)), threads);

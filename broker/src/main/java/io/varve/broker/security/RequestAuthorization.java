@@ -34,8 +34,8 @@ public final class RequestAuthorization {
         if (declared.getResource() == Resource.RESOURCE_UNSPECIFIED
                 || declared.getOperation() == Operation.OPERATION_UNSPECIFIED
                 || !isDecided) {
-            throw new IllegalStateException("the method of " + request.getFullName()
-                    + " declares no authorization, or names nothing that it is for");
+            throw new IllegalStateException("the RPC of " + request.getFullName()
+                    + " declares no authorization, or its request names no resource of the declared type");
         }
     }
 

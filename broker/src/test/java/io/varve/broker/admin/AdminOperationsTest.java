@@ -78,7 +78,7 @@ class AdminOperationsTest {
         assertThat(batch.submit())
                 .failsWithin(Duration.ofSeconds(20))
                 .withThrowableThat()
-                .withMessageContaining("did not finish this in time");
+                .withMessageContaining("did not complete the request in time");
     }
 
     @Test
@@ -263,7 +263,7 @@ class AdminOperationsTest {
 
         assertThat(all.getNodesList())
                 .extracting(NodeCertificate::getProblem)
-                .containsExactly("", "it does not answer", "it does not answer");
+                .containsExactly("", "the node does not respond", "the node does not respond");
     }
 
     @Test

@@ -93,7 +93,7 @@ class ReassignmentsTest {
             assertThat(target.getTotalBytes()).isEqualTo(1000);
             assertThat(target.getLeftBytes()).isEqualTo(300);
         });
-        assertThat(moves.get(1).getWaitsFor()).isEqualTo("node 5 to take part");
+        assertThat(moves.get(1).getWaitsFor()).isEqualTo("node 5 to become available");
         assertThat(moves.get(1).getTargets(0).getLeftBytes())
                 .as("nobody knows yet where its log goes on")
                 .isEqualTo(1000);
@@ -107,7 +107,7 @@ class ReassignmentsTest {
                         .join()
                         .getReassignments(0)
                         .getWaitsFor())
-                .isEqualTo("node 4 to catch up, but producers write faster than that");
+                .isEqualTo("node 4 to catch up, but producers write faster than the data is copied");
     }
 
     /** Does not move what is not moving. */

@@ -201,7 +201,8 @@ class ReadSessionTest {
         TestReader first = reader(1);
         reader(1);
 
-        assertThatThrownBy(() -> reader(1)).hasMessageContaining("reading 2 partitions on this node, the limit is 2");
+        assertThatThrownBy(() -> reader(1))
+                .hasMessageContaining("reading 2 partitions on this node, and the limit is 2");
 
         first.close();
         assertThat(reader(1).take()).hasSize(BATCH);

@@ -55,12 +55,12 @@ class ExplanationsTest {
     void shouldSayOfEachPartitionInTroubleWhoIsMissingAndWhatToDo() {
         ExplainResponse answer = explain(OptionalInt.empty());
 
-        assertThat(answer.getSummary()).isEqualTo("orders has 5 partitions, 2 of them with something wrong");
+        assertThat(answer.getSummary()).isEqualTo("orders has 5 partitions, 2 of them with problems");
         assertThat(answer.getProblems(0).getMessage())
-                .contains("orders:3", "2 replicas in sync", "node 5 does not take part");
+                .contains("orders:3", "2 replicas in sync", "node 5 is unavailable");
         assertThat(answer.getProblems(0).getNextStep()).contains("varve why 5");
         assertThat(answer.getProblems(1).getReason()).isEqualTo("LEADER_NOT_AVAILABLE");
-        assertThat(answer.getProblems(1).getMessage()).contains("no replica is known to hold every record");
+        assertThat(answer.getProblems(1).getMessage()).contains("no replica is known to have every committed record");
         assertThat(answer.getNoticesList()).hasSize(2);
         assertThat(explain(OptionalInt.of(0)).getProblemsList()).isEmpty();
         assertThat(explain(OptionalInt.of(0)).getSummary()).contains("led by node 1");

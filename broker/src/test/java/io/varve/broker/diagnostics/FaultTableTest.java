@@ -150,7 +150,7 @@ class FaultTableTest {
         assertThat(health.getPartitions().getOffline()).isEqualTo(1);
         assertThat(health.getStaleMetadata().getSinceMs()).isEqualTo(42_000);
         assertThat(topic().getSummary()).startsWith("according to stale metadata");
-        assertThat(topic().getProblems(1).getMessage()).contains("its leader, node 2, does not serve");
+        assertThat(topic().getProblems(1).getMessage()).contains("its leader, node 2, is not serving");
     }
 
     @Test

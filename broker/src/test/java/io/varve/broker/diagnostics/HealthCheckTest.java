@@ -101,7 +101,7 @@ class HealthCheckTest {
                         // Nodes 1 and 2 answer the probe, and node 3 does not.
                         next -> assertThat(next).doesNotContain("start"),
                         next -> assertThat(next).doesNotContain("start"),
-                        next -> assertThat(next).startsWith("start node 3 if it does not run"));
+                        next -> assertThat(next).startsWith("start node 3 if it is not running"));
     }
 
     @Test
@@ -211,7 +211,8 @@ class HealthCheckTest {
                         tuple("LISTENER_MISSING", "broker=1", 1),
                         tuple("LISTENER_MISSING", "broker=2", 1),
                         tuple("LISTENER_MISSING", "broker=3", 0));
-        assertThat(answer.getNotices(0).getMessage()).startsWith("node 1 has no listener kafka, as others have");
+        assertThat(answer.getNotices(0).getMessage())
+                .startsWith("node 1 has no listener kafka, although other nodes do");
     }
 
     private static InspectDiskResponse disk(NodeDiskStatus status, String message) {

@@ -64,8 +64,7 @@ class NodeQueriesTest {
         assertThat(partition(2).hasView()).isFalse();
         assertThat(partition(2).getError().getReason()).isEqualTo(ErrorReason.ERROR_REASON_NETWORK_EXCEPTION);
         assertThat(partition(2).getError().getMessage())
-                .isEqualTo(
-                        "node 3, the leader of partition 2, does not tell this node about it: its address is not known");
+                .isEqualTo("node 3, the leader of partition 2, did not respond to this node: its address is not known");
         DescribeQuorumResponse quorum = queries(Set.of(1, 2, 3), 3).quorum().join();
         assertThat(quorum.getCommitIndex()).isEqualTo(100);
         assertThat(quorum.getError().getMessage()).contains("node 3, the leader of the metadata quorum");
