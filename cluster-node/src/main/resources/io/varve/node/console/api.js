@@ -16,7 +16,7 @@ async function post(method, request, authorization) {
     });
     text = await response.text();
   } catch {
-    throw new Error("This node does not answer. Every other node has the console, too.");
+    throw new Error("This node is not responding. You can open the console on any other node.");
   }
   const answer = response.headers.get("Content-Type")?.startsWith("application/json")
     ? JSON.parse(text)

@@ -116,8 +116,10 @@ function draw() {
         null,
         h("h1", { tabindex: -1 }, title),
         h("div", { role: "alert" }, error && failure(error)),
-        content && (error || isPaused) && h("p", { class: "warn" }, `This is how it was at ${time(at)}.`),
-        !isLogin && nodes?.staleMetadata && h("p", { class: "warn" }, `Stale: ${nodes.staleMetadata.message}.`),
+        content && (error || isPaused) && h("p", { class: "warn" }, `Showing data from ${time(at)}.`),
+        !isLogin &&
+          nodes?.staleMetadata &&
+          h("p", { class: "warn" }, `Stale metadata: ${nodes.staleMetadata.message}.`),
         isLogin && loginForm(),
         !isLogin && h("div", null, content ?? (!error && quiet("Loading…"))),
       ),

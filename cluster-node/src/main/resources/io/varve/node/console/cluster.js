@@ -19,13 +19,13 @@ const partitionTable = (title, { error, partitions, nextPageToken }) =>
     ? failure(error)
     : partitions.length > 0 &&
       section(
-        nextPageToken ? `${title}, the first ${partitions.length}` : title,
+        nextPageToken ? `${title} (first ${partitions.length})` : title,
         table(title, partitions, PARTITION_COLUMNS),
       );
 
 export async function clusterPage(_query, { nodes, error }) {
   if (error?.status === 403)
-    return nothing("You have no right to describe the cluster. Topics and Groups have what is yours.");
+    return nothing("You are not authorized to describe the cluster. Topics and Groups list those that you may see.");
   if (error) throw error;
   const [cluster, ailing] = await Promise.all([
     call("DescribeCluster"),
@@ -44,14 +44,14 @@ export async function clusterPage(_query, { nodes, error }) {
       Offline: count(cluster.partitions.offline),
     }),
     why(cluster),
-    cluster.partitions.topics === 0 && nothing("No topics yet. Make one:", "varve topic create greetings"),
+    cluster.partitions.topics === 0 && nothing("No topics yet. Create one:", "varve topic create greetings"),
     section("Traffic", plots()),
     section(
       "Nodes",
       table("Nodes", nodes, {
         Node: (node) => nodeLink(node.id),
         State: nodeState,
-        Role: (node) => (node.id === cluster.controllerId ? "controller" : node.voter ? "voter" : "no vote"),
+        Role: (node) => (node.id === cluster.controllerId ? "controller" : node.voter ? "voter" : "non-voter"),
         Address: (node) => node.host && `${node.host}:${node.port}`,
         "#Leads": (node) => count(node.leaders),
         "#In sync": (node) => `${count(node.inSyncReplicas)} of ${count(node.replicas)}`,
@@ -59,7 +59,7 @@ export async function clusterPage(_query, { nodes, error }) {
         "#Up for": (node) => duration(node.traffic?.uptimeMs),
       }),
     ),
-    partitionTable("Partitions that lack replicas", ailing),
+    partitionTable("Under-replicated and offline partitions", ailing),
   ];
 }
 

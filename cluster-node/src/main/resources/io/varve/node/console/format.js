@@ -27,7 +27,7 @@ export const word = (constant) =>
     .toLowerCase();
 
 export function time(millis) {
-  if (millis < 0) return "no time";
+  if (millis < 0) return "no timestamp";
   return new Date(Number(millis)).toJSON()?.replace("T", " ").replace("Z", " UTC") ?? `${millis} ms after 1970`;
 }
 
@@ -54,7 +54,7 @@ export function parseWhole(what, typed) {
   const text = typed.trim();
   const number = Number(text.replace(/\D/g, ""));
   if (/^(\d+|\d{1,3}([,._'\s]\d{3})+)$/.test(text) && Number.isSafeInteger(number)) return number;
-  throw new Error(`"${typed}" is no ${what}: write a whole number, from 0 on.`);
+  throw new Error(`"${typed}" is not a valid ${what}. Enter a whole number, 0 or greater.`);
 }
 
 /** Milliseconds since 1970. UTC unless it names a zone, as the times that are shown. */
@@ -69,5 +69,5 @@ export function parseTime(typed) {
   const millis = Date.parse(`${day}T${clock.replace(",", ".")}${zone}`);
   // Browsers make 2 March of 30 February.
   if (!Number.isNaN(millis) && new Date(day).toJSON()?.startsWith(day)) return millis;
-  throw new Error(`"${typed}" is no time: write 2026-01-31 12:00 for UTC, 2026-01-31T13:00+01:00, or -15m.`);
+  throw new Error(`"${typed}" is not a valid time. Enter 2026-01-31 12:00 for UTC, 2026-01-31T13:00+01:00, or -15m.`);
 }

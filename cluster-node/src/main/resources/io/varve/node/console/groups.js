@@ -30,7 +30,7 @@ const groupState = (group) =>
 export async function groupsPage(query) {
   const { groups, errors } = await call("ListGroups");
   if (groups.length + errors.length === 0)
-    return nothing("No groups that you may see. Begin one:", "varve consume greetings -g readers");
+    return nothing("There are no consumer groups that you may see. Start one:", "varve consume greetings -g my-group");
   const { rows, pager } = paged(
     groups
       .map((one) => one.group)
@@ -43,12 +43,12 @@ export async function groupsPage(query) {
     filterForm("groups", query),
     errors.map(failure),
     rows.length === 0
-      ? nothing("No such group was found.")
+      ? nothing("No group matches the filter.")
       : table("Groups", await describe(rows), {
           Group: ({ group }) => link(group, "group", { group }),
           "#Lag": lag,
           State: groupState,
-          "#Longest wait": longestWait,
+          "#Max time lag": longestWait,
           "#Members": (one) => count(one.members.length),
         }),
     pager,
@@ -66,22 +66,22 @@ export async function groupPage(query) {
     facts({
       State: groupState(group),
       Lag: lag(group),
-      "Longest wait": longestWait(group),
+      "Max time lag": longestWait(group),
       Coordinator: nodeLink(group.coordinator),
     }),
     why(explained),
     section(
-      "Positions",
-      table("Positions", rows, {
+      "Committed offsets",
+      table("Committed offsets", rows, {
         Partition: partitionLink,
         "#Lag": (at) => count(at.lag),
-        "#Waits for": (at) => duration(at.lagMs),
+        "#Time lag": (at) => duration(at.lagMs),
         "#Committed": ({ topic, partition, committed }) =>
           committed < 0
             ? "none"
             : link(count(committed), "records", { topic, partition, from: "offset", at: committed }),
-        "#End": (at) => count(at.endOffset),
-        Member: (at) => at.memberId || "nobody",
+        "#End offset": (at) => count(at.endOffset),
+        Member: (at) => at.memberId || "unassigned",
       }),
       pager,
     ),

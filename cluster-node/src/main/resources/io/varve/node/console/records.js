@@ -6,7 +6,7 @@ import { Component, h } from "./preact.js";
 import { Search } from "./search.js";
 
 const SHOWN_CHARACTERS = 400;
-const STARTS = { newest: "the newest, back", oldest: "the oldest", offset: "an offset", time: "a time" };
+const STARTS = { newest: "the newest record", oldest: "the oldest record", offset: "an offset", time: "a time" };
 
 function data(name, base64) {
   const label = quiet(`${name} `);
@@ -15,7 +15,7 @@ function data(name, base64) {
   return [
     h("pre", null, label, isHex && quiet("(hex) "), text.slice(0, SHOWN_CHARACTERS)),
     text.length > SHOWN_CHARACTERS &&
-      h("details", null, h("summary", null, `All ${bytes(size)}`), h("pre", null, text)),
+      h("details", null, h("summary", null, `Show all ${bytes(size)}`), h("pre", null, text)),
   ];
 }
 
@@ -124,12 +124,12 @@ class Records extends Component {
     const errors = [error, search?.setback, ...(search?.errors ?? [])].filter(Boolean);
     const found = `${records.length || "No"} ${records.length === 1 ? "record" : "records"}`;
     const rest = search?.hasMore
-      ? "; there is more to look at."
+      ? "; the search can continue."
       : errors.length
-        ? "; not all could be read."
-        : "; that is all.";
+        ? "; some partitions could not be read."
+        : "; no more results.";
     return [
-      h("p", null, link("About the topic", "topic", { topic: query.topic })),
+      h("p", null, link("Topic details", "topic", { topic: query.topic })),
       this.searchForm(query, from),
       h("div", { role: "alert" }, errors.slice(0, 5).map(failure)),
       h(
@@ -141,7 +141,7 @@ class Records extends Component {
           h(
             "button",
             { type: "button", onClick: () => (isBusy ? this.stop() : this.next()) },
-            isBusy ? "Stop" : "Go on",
+            isBusy ? "Stop" : "Continue",
           ),
         isBusy && search && quiet(`${count(search.left)} offsets left`),
       ),

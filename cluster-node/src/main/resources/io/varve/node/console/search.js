@@ -138,7 +138,7 @@ export class Search {
     if (answer.throttleMs > 0) await new Promise((go) => setTimeout(go, answer.throttleMs));
     // A new leader may not know yet how much is committed.
     if (answer.nextOffset <= offset)
-      throw new Error(`Partition ${partition} has nothing at offset ${offset} at this moment.`);
+      throw new Error(`Partition ${partition} has no committed record at offset ${offset} yet. Try again.`);
     return { records: answer.records.filter((record) => record.offset < end), next: Number(answer.nextOffset) };
   }
 

@@ -41,7 +41,8 @@ function topicState({ partitions }) {
 
 export async function topicsPage(query) {
   const { topics } = await call("ListTopics");
-  if (topics.length === 0) return nothing("No topics that you may see. Make one:", "varve topic create greetings");
+  if (topics.length === 0)
+    return nothing("There are no topics that you may see. Create one:", "varve topic create greetings");
   const { rows, pager } = paged(
     topics.filter((topic) => matches(topic.name, query)),
     "topics",
@@ -54,7 +55,7 @@ export async function topicsPage(query) {
   return [
     filterForm("topics", query),
     rows.length === 0
-      ? nothing("No topic has that in its name.")
+      ? nothing("No topic matches the filter.")
       : table("Topics", rows, {
           Topic: ({ name }) => link(name, "topic", { topic: name }),
           State: ({ name }) => (described.has(name) ? topicState(described.get(name)) : "–"),
@@ -77,11 +78,11 @@ export async function topicPage(query) {
   const { rows, pager } = paged(found.partitions, "topic", query);
   const own = found.configs.filter((config) => !config.isDefault);
   return [
-    h("p", null, link("Read its records", "records", { topic })),
+    h("p", null, link("Browse records", "records", { topic })),
     facts({
       Size: size(found),
       Replicas: found.replicationFactor,
-      "Needed in sync": found.minInsyncReplicas,
+      "Minimum ISR": found.minInsyncReplicas,
       Durability: found.durability,
     }),
     why(explained),
@@ -92,7 +93,7 @@ export async function topicPage(query) {
         rows.map((row) => ({ topic, ...row })),
         {
           ...PARTITION_COLUMNS,
-          "#Start": (one) => count(one.logStartOffset),
+          "#Log start offset": (one) => count(one.logStartOffset),
           "#High watermark": (one) => count(one.highWatermark),
           "#Size": (one) => bytes(one.sizeBytes),
         },
@@ -100,7 +101,7 @@ export async function topicPage(query) {
       pager,
     ),
     own.length > 0 &&
-      section("Configs of its own", table("Configs", own, { Config: (one) => one.name, Value: (one) => one.value })),
+      section("Config overrides", table("Configs", own, { Config: (one) => one.name, Value: (one) => one.value })),
   ];
 }
 
@@ -118,13 +119,13 @@ export async function partitionPage({ topic, partition }) {
     h(
       "p",
       { class: "row" },
-      link("Read its records", "records", { topic, partition }),
-      link("The whole topic", "topic", { topic }),
+      link("Browse records", "records", { topic, partition }),
+      link("Topic details", "topic", { topic }),
     ),
     facts({
       Leader: nodeLink(metadata.leader),
       "Leader epoch": metadata.leaderEpoch,
-      Start: count(leaderView?.logStartOffset),
+      "Log start offset": count(leaderView?.logStartOffset),
       "High watermark": count(leaderView?.highWatermark),
     }),
     error && failure(error),
@@ -135,10 +136,10 @@ export async function partitionPage({ topic, partition }) {
         Node: (one) => nodeLink(one.nodeId),
         State: replicaState,
         Session: (one) => word(one.session).replace("unspecified", "–"),
-        "#Log end": (one) => count(one.logEndOffset),
-        "#On disk": (one) => count(one.flushedEndOffset),
-        "#Records behind": (one) => count(one.lagRecords),
-        "#Behind for": (one) => duration(one.lagMs),
+        "#Log end offset": (one) => count(one.logEndOffset),
+        "#Flushed offset": (one) => count(one.flushedEndOffset),
+        "#Lag": (one) => count(one.lagRecords),
+        "#Time lag": (one) => duration(one.lagMs),
       }),
     ),
   ];

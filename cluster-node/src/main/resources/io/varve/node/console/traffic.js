@@ -72,7 +72,7 @@ function plot(title, unit, history, measures) {
         ),
       ),
     ),
-    quiet(top > 0 ? unit(top) : "nothing so far"),
+    quiet(top > 0 ? unit(top) : "no data yet"),
     h(
       "svg",
       { viewBox: "0 0 100 100", preserveAspectRatio: "none", role: "img", "aria-label": `${title}: ${spoken}` },
