@@ -1,35 +1,37 @@
-# Settings of a Varve node. These make a node that is a cluster of its own and serves this machine only, at port 7171.
-# `varve node settings` explains all settings. Each can be given as a variable as well, which wins: http.bind as
-# VARVE_NODE_HTTP_BIND. A change needs a restart of the node.
+# Configuration of a Varve node. As shipped, it runs a single-node cluster that accepts clients only from this machine,
+# on port 7171. `varve node settings` describes all settings. An environment variable overrides a setting in this file:
+# VARVE_NODE_HTTP_BIND overrides http.bind, for example. Restart the node after a change.
 
-# A number that no other node of the cluster has.
+# The id of this node. It must be unique in the cluster.
 node.id: 1
 
-# Where records and metadata are: a directory of the node's own.
+# The directory for records and metadata. No other node may use it.
 storage.directories: [/var/lib/varve]
 
-# Clients on other machines: bind is what the node listens on, advertised what clients are told. There are no users
-# yet: whoever reaches a port may do everything, so let in networks that you trust. tls: on wants tls.crt and tls.key in
-# tls.directory; varve cert makes them.
+# To accept clients from other machines, set bind to the address to listen on, and advertised to the address that clients
+# connect to. Without `security: on` (see below), any client that can reach the port has full access, so expose it only
+# to networks that you trust. A listener with `tls: on` needs tls.crt and tls.key in tls.directory; varve cert creates them.
 #listeners:
 #  - name: public
 #    bind: 0.0.0.0:7171
 #    advertised: node-1.example.com:7171
 
-# Health and metrics, for other machines, too.
+# Serves health checks and metrics to other machines.
 #http.bind: 0.0.0.0:7180
 
-# A cluster of several nodes, before any of them is started. The id and the voters are the same on all:
-#   head -c 16 /dev/urandom | basenc --base64url | head -c 22      makes an id
-# One, three or five nodes vote on the metadata; further ones have the same lines here, and are not in the list.
+# For a cluster of several nodes, set these before the first start of any node. cluster.id and quorum.voters must be the
+# same on all nodes. To generate a cluster id, run:
+#   head -c 16 /dev/urandom | basenc --base64url | head -c 22
+# The metadata quorum has 1, 3 or 5 voters. Further nodes use the same settings, but are not listed in quorum.voters.
 #cluster.id: 5vPNf6OGQnKqSmnRQp1TUw
 #quorum.voters: ["1@node-1.example.com:7173:7172", "2@node-2.example.com:7173:7172", "3@node-3.example.com:7173:7172"]
 #raft.bind: 0.0.0.0:7173
 #peer.bind: 0.0.0.0:7172
 
-# TLS and logins for every port, with varve cert's files in tls.directory. docs/security.md has the steps for a running cluster.
+# Enables TLS and authentication on every port, with the certificates from varve cert in tls.directory. The first line of
+# admin.file is NAME:PASSWORD of the first super user. To secure a running cluster, follow docs/security.md.
 #security: on
 #admin.file: /etc/varve/admin
 
-# What new topics have unless they are created with something else.
+# Default configs for new topics.
 #topic.default.retention.ms: 7d

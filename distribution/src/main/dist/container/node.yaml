@@ -1,1 +1,1 @@
-# The node's settings, as far as VARVE_NODE_* variables do not give them. Mount your own over /etc/varve/node.yaml.
+# The node's configuration. VARVE_NODE_* variables override it. To use your own file, mount it at /etc/varve/node.yaml.
