@@ -61,7 +61,7 @@ class VerifyDirectoryTest {
         assertThat(said.get("problems").asInt()).isEqualTo(1);
         assertThat(said.get("findings").get(0).get("file").asText()).isEqualTo("catalogue");
         assertThat(said.get("findings").get(0).get("severity").asText()).isEqualTo("rebuilt");
-        assertThat(err.toString()).contains("DIRECTORY_DAMAGED", "1 files are not what was written");
+        assertThat(err.toString()).contains("DIRECTORY_DAMAGED", "1 files are damaged");
         assertThat(Files.readAllBytes(catalogue)).isEqualTo(bytes);
     }
 

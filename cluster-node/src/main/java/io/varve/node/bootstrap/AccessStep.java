@@ -89,7 +89,7 @@ final class AccessStep implements NodeStep {
             throw new StartFailure(
                     Reason.INVALID_CONFIG,
                     "admin.file: " + e.getMessage(),
-                    "its first line is NAME:PASSWORD of the first administrator",
+                    "write the first super user as NAME:PASSWORD on the first line of the file",
                     e);
         }
         AuditLog audit = new AuditLog();
@@ -100,10 +100,11 @@ final class AccessStep implements NodeStep {
         changes.listen(this::imageChanged);
         imageChanged();
         if (network.listeners().stream().anyMatch(ListenerConfig::tls)) {
-            timer.every("ending streams whose certificate has expired", DATES_LOOK, this::endWhatIsVoid);
+            timer.every("closing streams with expired certificates", DATES_LOOK, this::endWhatIsVoid);
         }
         if (founding.isBornSecure()) {
-            health.report(COMPONENT, "STARTING", "the new cluster gets its rules when all voters have registered");
+            health.report(
+                    COMPONENT, "STARTING", "the new cluster enables ACL enforcement once all voters have registered");
         }
         found(founding);
     }
@@ -147,7 +148,7 @@ final class AccessStep implements NodeStep {
         try {
             var unused = timer.schedule(task, millis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("a change of users or rules came while the node stops");
+            LOG.debug("ignoring a change of users or ACLs because the node is shutting down");
         }
     }
 

@@ -61,7 +61,7 @@ final class AddressesStep implements NodeStep {
                 if (!listener.optional()) {
                     throw e;
                 }
-                LOG.warn("{}; the node does without it", e.getMessage());
+                LOG.warn("{}; the listener is optional, so the node starts without it", e.getMessage());
                 continue;
             }
             HostPort advertised = listener.advertised();
@@ -131,7 +131,10 @@ final class AddressesStep implements NodeStep {
             InetAddress unused = InetAddress.getByName(advertised.host());
         } catch (UnknownHostException e) {
             LOG.warn(
-                    "{}: the advertised host {} cannot be resolved here; {} must be able to", setting, advertised, who);
+                    "{}: the advertised host {} cannot be resolved on this machine; make sure that {} can resolve it",
+                    setting,
+                    advertised,
+                    who);
         }
     }
 }

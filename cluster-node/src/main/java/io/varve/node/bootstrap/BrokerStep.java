@@ -130,10 +130,12 @@ final class BrokerStep implements NodeStep {
             } catch (TimeoutException e) {
                 if (stopWanted.getAsBoolean()) {
                     throw new StartFailure(
-                            Reason.QUORUM_UNAVAILABLE, "stopped before a controller took the registration", "");
+                            Reason.QUORUM_UNAVAILABLE,
+                            "the node was stopped before it could register with a controller",
+                            "");
                 }
                 if (looks % COMPLAIN_LOOKS == 0) {
-                    LOG.warn("no active controller yet, waiting for one");
+                    LOG.warn("there is no active controller yet; waiting for one to register with");
                 }
             } catch (ExecutionException e) {
                 throw e.getCause() instanceof MetadataRejection rejection
@@ -179,11 +181,15 @@ final class BrokerStep implements NodeStep {
         long begin = System.nanoTime();
         try {
             leaving.leave().get(LEAVE_SECONDS, TimeUnit.SECONDS);
-            LOG.info("leaders moved away within {} ms", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
+            LOG.info(
+                    "moved this node's partition leaderships to other nodes in {} ms",
+                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
         } catch (TimeoutException e) {
-            LOG.warn("nobody relieved this node of its leaderships within {} s, it stops all the same", LEAVE_SECONDS);
+            LOG.warn(
+                    "could not move this node's partition leaderships within {} s; shutting down anyway",
+                    LEAVE_SECONDS);
         } catch (ExecutionException e) {
-            throw new IllegalStateException("leaving never fails", e);
+            throw new IllegalStateException("the graceful shutdown failed unexpectedly", e);
         }
     }
 
@@ -209,7 +215,7 @@ final class BrokerStep implements NodeStep {
         boolean duplicate = error.reason() == ErrorReason.ERROR_REASON_DUPLICATE_BROKER_REGISTRATION
                 || error.reason() == ErrorReason.ERROR_REASON_STALE_BROKER_EPOCH;
         String hint = error.hint().isEmpty()
-                ? "give this node another node.id than %d, or stop the other process"
+                ? "set node.id to an id other than %d, or stop the other process that uses it"
                         .formatted(config.identity().id())
                 : error.hint();
         return new StartFailure(

@@ -97,13 +97,14 @@ final class CertificateStep implements NodeStep {
                 .distinct()
                 .forEach(directory -> warnIfOpen(directory.resolve(ServerCertificate.KEY_FILE)));
         look();
-        timer.every("reading the certificate again", LOOK, this::look);
+        timer.every("reloading certificates", LOOK, this::look);
     }
 
     private String howToMakeOne(Map<Path, Set<String>> shown) {
         Set<String> hosts = hostsForPeers();
         shown.values().forEach(hosts::addAll);
-        return "varve cert ca, once for the cluster, and varve cert node %d --names %s make the files for %s"
+        return ("run varve cert ca once for the cluster, then varve cert node %d --names %s, and copy the"
+                        + " node's files to %s")
                 .formatted(config.identity().id(), String.join(",", hosts), security.tlsDirectory());
     }
 
@@ -138,10 +139,12 @@ final class CertificateStep implements NodeStep {
     private static void warnIfOpen(Path key) {
         try {
             if (Files.exists(key) && Files.getPosixFilePermissions(key).contains(PosixFilePermission.OTHERS_READ)) {
-                LOG.warn("every user of this machine may read the key {}: chmod o-r mends that", key);
+                LOG.warn(
+                        "the private key {} is readable by every user of this machine; restrict it with chmod o-r",
+                        key);
             }
         } catch (IOException e) {
-            LOG.debug("nobody can tell who may read {}", key, e);
+            LOG.debug("could not read the permissions of {}", key, e);
         }
     }
 
@@ -154,10 +157,10 @@ final class CertificateStep implements NodeStep {
             }
             ofClients.reload();
             if (changed) {
-                LOG.info("new connections go by the new files of certificates from now on");
+                LOG.info("reloaded the TLS certificates; new connections use them");
             }
         } catch (TlsFileException e) {
-            report(true, e.getMessage() + "; the files before stay in use (" + e.hint() + ")");
+            report(true, e.getMessage() + "; the previous certificate files stay in use (" + e.hint() + ")");
             return;
         }
         lookAtDates();
@@ -168,7 +171,9 @@ final class CertificateStep implements NodeStep {
         Instant now = Instant.now();
         Optional<Instant> expiry = nearExpiry(all, now);
         if (all.stream().anyMatch(forPeers().revocations()::has)) {
-            report(true, "its certificate is revoked; new files count without a restart");
+            report(
+                    true,
+                    "the node's certificate is revoked; replace its files, which the node reloads without a restart");
         } else if (expiry.isEmpty()) {
             problem = "";
             health.clear(COMPONENT);
@@ -176,7 +181,8 @@ final class CertificateStep implements NodeStep {
             Instant end = expiry.get();
             report(
                     now.isAfter(end),
-                    "its certificate %s on %s: nobody can connect after that; new files count without a restart"
+                    ("the node's certificate %s on %s, after which connections fail; replace its files, which the"
+                                    + " node reloads without a restart")
                             .formatted(now.isAfter(end) ? "expired" : "expires", end));
         }
     }

@@ -248,11 +248,11 @@ public final class ClusterNode implements AutoCloseable {
             fail(RaftFailures.toStartFailure(config.storage().raftDirectory(), told));
             return;
         }
-        LOG.error("this node's voter of the metadata quorum is dead, the node stops", cause);
+        LOG.error("this node's metadata quorum voter failed, so the node is shutting down", cause);
         fail(new StartFailure(
                 Reason.QUORUM_UNAVAILABLE,
                 "the metadata quorum's voter on this node failed: " + withRoot(cause),
-                "see to the disk of raft.directory and start the node again",
+                "check the disk of raft.directory, then restart the node",
                 cause));
     }
 
@@ -268,16 +268,16 @@ public final class ClusterNode implements AutoCloseable {
     private void metadataLost(Throwable cause) {
         fail(new StartFailure(
                 Reason.UNKNOWN_SERVER_ERROR,
-                "what the metadata say cannot be done on this node: " + cause,
-                "the node's log has the details; start it again",
+                "this node could not apply a metadata change: " + cause,
+                "see the node's log for details, then restart the node",
                 cause));
     }
 
     private void metadataDiverged(String detail) {
         fail(new StartFailure(
                 Reason.DIRECTORY_FOREIGN,
-                "the metadata that this node has is not this cluster's: " + detail,
-                "look whether quorum.voters names another cluster"));
+                "this node's metadata has diverged from the cluster's: " + detail,
+                "check that quorum.voters does not name the voters of another cluster"));
     }
 
     /** Stops the node by itself; its process ends with the reason. */

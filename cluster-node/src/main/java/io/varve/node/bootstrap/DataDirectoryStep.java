@@ -57,9 +57,9 @@ final class DataDirectoryStep implements NodeStep {
             throw StorageFailures.toStartFailure(path, LogException.of("directory " + path, e));
         }
         LOG.info(
-                "data directory {}: last stop {}, {} logs, {} of them damaged",
+                "storage directory {}: last shutdown {}, {} logs, {} of them damaged",
                 path,
-                stoppedCleanly ? "clean" : "not clean or never",
+                stoppedCleanly ? "clean" : "unclean (or this is the first start)",
                 directory().logs().size(),
                 directory().logs().values().stream()
                         .filter(log -> log.damage().isPresent())

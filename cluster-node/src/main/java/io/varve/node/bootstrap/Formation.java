@@ -59,7 +59,7 @@ public record Formation(Kind kind, List<VoterId> voters) {
             if (!given.equals(listed)) {
                 throw new StartFailure(
                         Reason.USAGE,
-                        "--initial-voters names the nodes %s, but quorum.voters the nodes %s"
+                        "--initial-voters names the nodes %s, but quorum.voters names the nodes %s"
                                 .formatted(sorted(given), sorted(listed)),
                         "name the same nodes in both");
             }

@@ -81,7 +81,7 @@ final class GroupsStep implements NodeStep {
 
     void startSampling(PartitionQueries offsets) {
         GroupLagSampler started = new GroupLagSampler(local(), offsets);
-        var unused = base.threads().timer().every("look at groups", SAMPLE_INTERVAL, () -> {
+        var unused = base.threads().timer().every("sampling consumer group lag", SAMPLE_INTERVAL, () -> {
             var sampling = started.sample();
         });
         sampler = started;

@@ -49,7 +49,7 @@ final class HttpStep implements NodeStep {
             throw new StartFailure(
                     StartFailure.Reason.INVALID_CONFIG,
                     "http.token.file: " + e.getMessage(),
-                    "its first line is the token for /metrics",
+                    "write the bearer token for /metrics on the first line of the file",
                     e);
         }
         try {

@@ -41,7 +41,7 @@ public final class InitialSecurity {
         Path file = network.security().adminFile();
         boolean hasUsers = !image.security().users().isEmpty();
         if (file != null && hasUsers) {
-            LOG.info("admin.file {} is ignored: the cluster has users", file);
+            LOG.info("ignoring admin.file {} because the cluster already has users", file);
         }
         this.administrator = file == null || hasUsers ? null : administrator(file);
     }

@@ -96,7 +96,9 @@ final class ListenersStep implements NodeStep {
                 if (!listener.optional()) {
                     throw failure;
                 }
-                LOG.warn("{}; the node does without it", failure.getMessage()); // taken since it was looked at
+                LOG.warn(
+                        "{}; the listener is optional, so the node starts without it",
+                        failure.getMessage()); // taken since it was looked at
             }
         }
         tellTheOwner();
@@ -107,18 +109,20 @@ final class ListenersStep implements NodeStep {
         List<String> open = config.network().unprotected(access.control().isEnforcing());
         if (!open.isEmpty()) {
             LOG.warn(
-                    "UNPROTECTED: whoever reaches the {} may do everything, and a port that a container publishes passes the host's firewall; listen on loopback only, or set security: on (docs/security.md)",
+                    "UNPROTECTED: any client that can reach the {} has full access without authentication, and a"
+                            + " port that a container publishes bypasses the host's firewall; listen on loopback only, or"
+                            + " set security: on (docs/security.md)",
                     String.join(" or the ", open));
         }
         if (config.network().security().isOn() && !access.control().isEnforcing()) {
-            LOG.warn("UNPROTECTED: {} until varve acl mode enforce", NodeProblems.NO_ACLS);
+            LOG.warn("UNPROTECTED: {}; enforce ACLs with varve acl mode enforce", NodeProblems.NO_ACLS);
         }
         for (ListenerConfig listener : listeners.keySet()) {
             if (config.network().security().isOn() && !(listener.tls() && listener.mustLogIn())) {
                 LOG.warn(
                         "security is on, but listener {} {}",
                         listener.name(),
-                        listener.mustLogIn() ? "has no TLS" : "asks nobody who they are");
+                        listener.mustLogIn() ? "does not use TLS" : "does not require authentication");
             }
         }
     }
@@ -138,7 +142,9 @@ final class ListenersStep implements NodeStep {
                 try {
                     access.owner().write(config.storage().directory(), here.toString(), authorities);
                 } catch (IOException e) {
-                    LOG.warn("nobody can use --owner with this node: {}", e.toString());
+                    LOG.warn(
+                            "could not write the owner file, so --owner does not work with this node: {}",
+                            e.toString());
                 }
                 return;
             }

@@ -31,8 +31,9 @@ final class MemoryCheck {
         return heap + direct + REST_BYTES <= total
                 ? Optional.empty()
                 : Optional.of(
-                        ("%d MiB of heap (-Xmx), %d MiB of direct memory (-XX:MaxDirectMemorySize) and %d MiB that Java needs besides "
-                                        + "are more than the %d MiB here: the kernel may kill this node under load; give it more memory, or less of these")
+                        ("%d MiB of heap (-Xmx), %d MiB of direct memory (-XX:MaxDirectMemorySize) and %d MiB of JVM"
+                                        + " overhead exceed the %d MiB of this machine or container, so the kernel may kill the node"
+                                        + " under load; add memory, or lower these options")
                                 .formatted(heap >> 20, direct >> 20, REST_BYTES >> 20, total >> 20));
     }
 

@@ -46,9 +46,9 @@ public final class NodeFormat {
                 if (!again) {
                     throw new StartFailure(
                             Reason.ALREADY_FORMATTED,
-                            "the directory %s is formatted already, for node %d of cluster %s"
+                            "the directory %s is already formatted for node %d of cluster %s"
                                     .formatted(directory, identity.nodeId(), Uuids.toText(identity.clusterId())),
-                            "start the node with: varve node run; or set another directory in storage.directories");
+                            "start the node with varve node run, or set storage.directories to another directory");
                 }
                 return identity;
             }
@@ -113,7 +113,7 @@ public final class NodeFormat {
             throw new StartFailure(
                     Reason.DIRECTORY_UNUSABLE,
                     "cannot read the raft directory %s: %s".formatted(directory, e.getMessage()),
-                    "make it a directory that this user may read",
+                    "make sure that it is a directory and that this user can read it",
                     e);
         }
     }
@@ -137,7 +137,7 @@ public final class NodeFormat {
             throw new StartFailure(
                     Reason.DIRECTORY_UNUSABLE,
                     "cannot format the raft directory %s: %s".formatted(directory, e.getMessage()),
-                    "make it a directory that this user may write to",
+                    "make sure that it is a directory and that this user can write to it",
                     e);
         }
     }

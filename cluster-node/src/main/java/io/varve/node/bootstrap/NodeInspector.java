@@ -88,7 +88,7 @@ final class NodeInspector implements LocalNodeState {
                 .voter()
                 .map(own -> CompletableFuture.completedFuture(QuorumDescriptions.describe(own.state(), own.image())))
                 .orElseGet(() -> CompletableFuture.failedFuture(MetadataRejection.notApplied(
-                        ErrorReason.ERROR_REASON_NOT_CONTROLLER, "node %d does not vote".formatted(nodeId))));
+                        ErrorReason.ERROR_REASON_NOT_CONTROLLER, "node %d is not a voter".formatted(nodeId))));
     }
 
     @Override
@@ -130,7 +130,7 @@ final class NodeInspector implements LocalNodeState {
     private Error notLed(String what) {
         return ErrorReasons.error(
                 ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
-                "node %d does not lead %s yet, or no longer".formatted(nodeId, what),
+                "node %d is not currently the leader of %s".formatted(nodeId, what),
                 "try again",
                 Outcome.OUTCOME_NOT_APPLIED,
                 Map.of());

@@ -2,18 +2,18 @@
 package io.varve.node.bootstrap;
 
 /**
- * One part of the node that starts after those it needs and stops before them. A step hands out what it made through
- * accessors that work between start and stop. <i>Confined to the thread that starts and stops the node, but for the
- * accessors.</i>
+ * A component in the node's start-up sequence. It starts after the steps that it depends on and stops before them. Its
+ * accessors work between start and stop, from any thread; everything else is <i>confined to the thread that starts and
+ * stops the node</i>.
  */
 interface NodeStep {
 
-    /** Two or three words for logs: "starting NAME". */
+    /** Returns a short name for the log and the readiness check. */
     String name();
 
-    /** Returns when the part works. After an exception, {@link #stop()} is still called to tidy up. */
+    /** Returns once the component is running. If this throws, {@link #stop()} is still called to clean up. */
     void start() throws Exception;
 
-    /** Stops what was started, as far as it was; never waits for ever. */
+    /** Stops whatever was started, even after a partial start. Waits for a bounded time only. */
     void stop() throws Exception;
 }

@@ -104,7 +104,7 @@ final class OwnVoter {
         renewalEnd = keepTelling(asking, started);
         LeaderWatch watch =
                 new LeaderWatch(() -> started.leader().nodeId(), known::voters, health, COMPONENT, System::nanoTime);
-        leaderWatchEnd = threads.timer().every("watching the quorum's leader", LEADER_CHECK, watch::run);
+        leaderWatchEnd = threads.timer().every("monitoring the quorum leader", LEADER_CHECK, watch::run);
         return started;
     }
 
@@ -115,8 +115,8 @@ final class OwnVoter {
         if (newest.isKnown() && !newest.contains(directory.voterName()) && !joins) {
             throw new RaftStartException(
                     Kind.NO_VOTE,
-                    "the metadata quorum goes on without the vote of this node",
-                    "it follows without one");
+                    "this node is no longer a voter of the metadata quorum",
+                    "to make it a voter again, use varve quorum add");
         }
     }
 
@@ -158,9 +158,10 @@ final class OwnVoter {
     private boolean recover(RaftDirectory directory, VoterStart asking)
             throws StartFailure, InterruptedException, IOException {
         List<VoterAddress> others = others(directory);
-        String message =
-                "this voter has forgotten some of what was decided, as after its raft directory %s was replaced by an older copy: it takes part again by itself when %s have a leader without it"
-                        .formatted(config.storage().raftDirectory(), names(others));
+        String message = ("this voter has lost committed metadata, probably because its raft directory %s was restored"
+                        + " from an older copy; it rejoins automatically once the other voters (%s) have elected a"
+                        + " leader without it")
+                .formatted(config.storage().raftDirectory(), names(others));
         LOG.warn("{}", message);
         health.report(COMPONENT, "VOTER_SET_BACK", message);
         var recovery = new VoterRecovery(config.identity().id(), others, peers.channels(), asking);
@@ -171,27 +172,29 @@ final class OwnVoter {
             directory.rebuild(decided.get().image(), decided.get().voters(), life);
             requireVote(directory);
             LOG.info(
-                    "this voter begins again at entry {} of the metadata log",
+                    "this voter rebuilt its metadata log from the other voters at entry {}",
                     decided.get().image().index());
             return true;
         }
         if (stopWanted.getAsBoolean()) {
             throw stoppedWaiting();
         }
-        LOG.warn(
-                "so many voters were replaced by older copies that nothing can be decided without them: this one takes part with what it has, and what was decided since the oldest copy was made may be lost");
+        LOG.warn("so many voters were restored from older copies that the others cannot form a majority; this"
+                + " voter rejoins with the log that it has, and metadata changes since the oldest copy may be"
+                + " lost");
         directory.keep(life);
         return false;
     }
 
     private static StartFailure stoppedWaiting() {
-        return new StartFailure(Reason.QUORUM_UNAVAILABLE, "stopped before the other voters were there", "");
+        return new StartFailure(
+                Reason.QUORUM_UNAVAILABLE, "the node was stopped while it waited for the other voters", "");
     }
 
     private Runnable keepTelling(VoterStart telling, RatisQuorum voter) {
         DiskNotes answering = notes;
         Semaphore turn = new Semaphore(1); // one waits for a disk that hangs, not all threads
-        return threads.timer().every("telling the other voters that this one lives", RENEWAL, () -> {
+        return threads.timer().every("sending this voter's liveness note", RENEWAL, () -> {
             if (turn.tryAcquire()) {
                 threads.voterNotes().execute(() -> {
                     try {
@@ -218,10 +221,10 @@ final class OwnVoter {
             if (e.kind() == Kind.NO_VOTE) {
                 voter.endWithoutVote();
             } else {
-                LOG.warn("the other voters do not take this one for what it is: {}", e.getMessage());
+                LOG.warn("the other voters rejected this voter's liveness note: {}", e.getMessage());
             }
         } catch (IOException | RuntimeException e) {
-            LOG.warn("the other voters could not be told that this one lives on: {}", e.toString());
+            LOG.warn("could not send this voter's liveness note to the other voters: {}", e.toString());
         }
     }
 
@@ -231,7 +234,7 @@ final class OwnVoter {
 
     private void waitingFor(List<VoterAddress> missing, RaftDirectory directory) {
         requireVote(directory); // of those that it knows, nobody may be left to tell it
-        String message = "too few other voters have answered that this one may start: it waits for " + names(missing);
+        String message = "too few other voters have confirmed that this voter may start; waiting for " + names(missing);
         health.report(COMPONENT, "WAITING_FOR_VOTERS", message);
         long now = System.nanoTime();
         if (now - complainedNanos > COMPLAIN_NANOS) {

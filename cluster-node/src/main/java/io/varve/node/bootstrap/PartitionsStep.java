@@ -125,9 +125,9 @@ final class PartitionsStep implements NodeStep {
                 () -> base.broker().broker().brokerEpoch());
         base.peers().listener().add(new ReplicaGrpcService(reports::report));
         // What the image does not know is set aside: one that has this registration knows all that came before it.
-        awaited(base.controller().client().reached(base.broker().broker().brokerEpoch()), "bring it the metadata");
+        awaited(base.controller().client().reached(base.broker().broker().brokerEpoch()), "send it the metadata");
         made.follow(base.metadata().source());
-        awaited(session.unfenced(), "let it take part");
+        awaited(session.unfenced(), "unfence it");
     }
 
     MetadataImage image() {
@@ -157,7 +157,7 @@ final class PartitionsStep implements NodeStep {
                 if (stopWanted.getAsBoolean()) {
                     throw new StartFailure(
                             Reason.QUORUM_UNAVAILABLE,
-                            "node %d: stopped before the quorum could %s".formatted(nodeId, what),
+                            "node %d was stopped before the quorum could %s".formatted(nodeId, what),
                             "");
                 }
                 if (looks % COMPLAIN_LOOKS == 0) {

@@ -31,7 +31,7 @@ public final class QuorumRecovery {
 
     private QuorumRecovery() {}
 
-    /** Asks the operator whether to go on. */
+    /** Asks the operator to confirm the recovery. */
     public interface Confirmation {
         boolean isGiven() throws StartFailure;
     }
@@ -157,7 +157,7 @@ public final class QuorumRecovery {
                   1. Start this node, and then all others. Start a node that lost its disk with an empty one.
                      A partition gets a leader when the nodes of all its replicas are running.
                      If a node cannot be started: varve partition recover --all
-                  2. Give the other voters their votes back, one after the other: varve quorum add NODE
+                  2. Add the other voters back, one at a time: varve quorum add NODE
                   3. Read the notices, and check topics, users and ACLs: varve cluster health\
                 """.formatted(config.identity().id(), backup);
     }

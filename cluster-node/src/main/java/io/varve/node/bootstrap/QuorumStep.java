@@ -131,12 +131,12 @@ final class QuorumStep implements NodeStep {
             changes = leading;
             peers.listener().add(new VoteGrpcService(clusterId, voters, () -> quorum, this::grant, turns(), leading));
             VoterPoll poll = new VoterPoll(identity().nodeId(), clusterId, voters, peers.channels());
-            pollEnd = threads.timer().every("asking who votes", POLL, () -> look(poll));
+            pollEnd = threads.timer().every("polling the voter set", POLL, () -> look(poll));
             if (votes(format)) {
                 startVoter();
             } else {
                 LOG.info(
-                        "node {} has no vote in the metadata quorum: it follows what the voters decide",
+                        "node {} is not a voter of the metadata quorum; it replicates the metadata from the voters",
                         config.identity().id());
             }
         } catch (RaftStartException e) {
@@ -182,7 +182,7 @@ final class QuorumStep implements NodeStep {
                     "node %d was formatted for the voters %s, but quorum.voters names %s"
                             .formatted(
                                     self, format.get().voters(), config.quorum().voters()),
-                    "let quorum.voters name the nodes that the quorum was formed of");
+                    "set quorum.voters to the nodes that the quorum was formatted with");
         }
         // A voter without a formatted directory is refused when that is opened.
         return voter || (format.isEmpty() && config.quorum().isVoter(self));
@@ -219,7 +219,7 @@ final class QuorumStep implements NodeStep {
             if (e.kind() != Kind.NO_VOTE && !isEmptyDisk(e)) {
                 throw e;
             }
-            LOG.warn("{}: this node follows what the voters decide; {}", e.getMessage(), e.hint());
+            LOG.warn("{}; the node continues as a non-voter ({})", e.getMessage(), e.hint());
             RaftVote.giveUp(path(), identity());
         }
     }
@@ -279,8 +279,8 @@ final class QuorumStep implements NodeStep {
                 .map(RatisQuorum::name)
                 .orElseThrow(() -> new StartFailure(
                         Reason.QUORUM_UNAVAILABLE,
-                        "node %d did not get a vote".formatted(identity().nodeId()),
-                        "ask again"));
+                        "node %d could not become a voter".formatted(identity().nodeId()),
+                        "try again"));
         return VoteAddresses.voter(name, config, addresses);
     }
 
@@ -352,7 +352,8 @@ final class QuorumStep implements NodeStep {
             health.warn(
                     VOTE,
                     "DISK_LOST",
-                    "its vote in the metadata quorum was on a disk that it has not got any more: if that is gone for good, run varve quorum replace "
+                    "the node has lost the disk that it had as a voter of the metadata quorum; if that disk is"
+                            + " gone permanently, run varve quorum replace "
                             + self + "; if a majority of the voters lost their disks, see docs/operations/recovery.md");
         } else {
             health.clear(VOTE);
@@ -381,7 +382,7 @@ final class QuorumStep implements NodeStep {
                 VoterFile.write(path(), voters);
             }
         } catch (IOException e) {
-            LOG.warn("who votes in the metadata quorum could not be noted: {}", e.toString());
+            LOG.warn("could not write the voter set to disk: {}", e.toString());
         }
     }
 
@@ -390,7 +391,7 @@ final class QuorumStep implements NodeStep {
         try {
             turns().execute(change);
         } catch (RejectedExecutionException e) {
-            LOG.debug("the node stops: nothing about its vote changes any more");
+            LOG.debug("ignoring a voter change because the node is shutting down");
         }
     }
 
@@ -402,7 +403,7 @@ final class QuorumStep implements NodeStep {
         return new StartFailure(
                 Reason.DIRECTORY_UNUSABLE,
                 "cannot use the raft directory %s: %s".formatted(path(), e.getMessage()),
-                "make it a directory that this user may write to",
+                "make sure that it is a directory and that this user can write to it",
                 e);
     }
 

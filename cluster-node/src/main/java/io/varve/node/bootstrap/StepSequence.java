@@ -75,7 +75,7 @@ final class StepSequence {
                 try {
                     step.stop();
                 } catch (Exception e) {
-                    LOG.warn("stopping {} failed, going on with the next step", step.name(), e);
+                    LOG.warn("could not stop {}; continuing the shutdown", step.name(), e);
                 }
                 times.append(times.isEmpty() ? "" : ", ")
                         .append(step.name())

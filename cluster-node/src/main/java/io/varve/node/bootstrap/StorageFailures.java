@@ -23,7 +23,8 @@ final class StorageFailures {
                 new StartFailure(
                         Reason.NOT_FORMATTED,
                         message,
-                        "if this is the node's first start: varve node format --config FILE; if it is not, the disk of %s is missing"
+                        ("if this is the node's first start, run varve node format --config FILE; otherwise check that"
+                                        + " the disk of %s is mounted")
                                 .formatted(directory),
                         e);
             case FOREIGN ->
@@ -36,15 +37,16 @@ final class StorageFailures {
                 new StartFailure(
                         Reason.DIRECTORY_DAMAGED,
                         message,
-                        "restore %s from a copy, or format another directory; nothing was changed in this one"
+                        "restore %s from a backup, or format another directory; nothing was changed in this one"
                                 .formatted(directory),
                         e);
-            case DISK_FULL -> new StartFailure(Reason.DISK_FULL, message, "free some space and start again", e);
+            case DISK_FULL ->
+                new StartFailure(Reason.DISK_FULL, message, "free some disk space, then start the node again", e);
             case IO, CLOSED, OUT_OF_RANGE ->
                 new StartFailure(
                         Reason.DIRECTORY_UNUSABLE,
                         message,
-                        "make %s a directory that this user owns and may write to".formatted(directory),
+                        "make sure that %s is a directory that this user owns and can write to".formatted(directory),
                         e);
         };
     }

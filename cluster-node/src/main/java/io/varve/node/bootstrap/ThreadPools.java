@@ -35,7 +35,10 @@ final class ThreadPools {
     static void stop(String name, ExecutorService pool) throws InterruptedException {
         pool.shutdown();
         if (!pool.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
-            LOG.warn("threads {} still work after {} s, leaving them", name, STOP_SECONDS);
+            LOG.warn(
+                    "the {} threads are still busy after {} s; continuing the shutdown without them",
+                    name,
+                    STOP_SECONDS);
         }
     }
 }

@@ -70,7 +70,7 @@ final class UpkeepStep implements NodeStep {
         upkeep.checkDisk();
         upkeep.start(timer, config.timers(), config.disk().checkInterval());
         compactionTimer.execute(new CodecCheck(health)); // aside: it takes a moment, and nobody waits for it
-        timer.every("topic names", Duration.ofSeconds(1), this::writeTopicNames);
+        timer.every("writing topic names", Duration.ofSeconds(1), this::writeTopicNames);
         startCompaction();
     }
 

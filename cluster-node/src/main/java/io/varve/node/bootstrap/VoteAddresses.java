@@ -38,9 +38,10 @@ final class VoteAddresses {
         if (bind.port() == 0 || (isLoopback(bind) && !isLoopback(told))) {
             throw new StartFailure(
                     Reason.INVALID_CONFIG,
-                    "node %d cannot get a vote in the metadata quorum: it would listen for the other voters at %s, where they cannot reach it"
+                    ("node %d cannot become a voter of the metadata quorum: its raft.bind is %s, which the other"
+                                    + " voters cannot reach")
                             .formatted(config.identity().id(), bind),
-                    "set its raft.bind to an address and port for them, as 0.0.0.0:7173, and start it again");
+                    "set raft.bind on that node to a reachable address and a fixed port, such as 0.0.0.0:7173, and restart it");
         }
     }
 

@@ -36,12 +36,12 @@ public final class ConfigReader {
     private final Map<String, String> environment;
     private final TopicDefaults topicDefaults;
 
-    /** Checks the topic configs under {@code topic.default.}; the machine that creates topics knows them. */
+    /** Validates the topic configs under {@code topic.default.}. */
     public interface TopicDefaults {
 
         Set<String> names();
 
-        /** What is wrong with the value, as a sentence; empty if nothing is. */
+        /** Returns what is wrong with the value, as a sentence, or an empty string if the value is valid. */
         String problem(String name, String value);
     }
 
@@ -60,7 +60,7 @@ public final class ConfigReader {
             throw new ConfigException(List.of("the configuration file %s is not UTF-8".formatted(file)));
         } catch (IOException e) {
             String why = Files.isDirectory(file) ? "it is a directory" : "it cannot be read: " + e.getMessage();
-            throw new ConfigException(List.of("%s is no configuration file: %s".formatted(file, why)));
+            throw new ConfigException(List.of("cannot use %s as the configuration file: %s".formatted(file, why)));
         }
     }
 
@@ -102,7 +102,8 @@ public final class ConfigReader {
                 values.take(SettingKeys.TAIL_CACHE),
                 Math.toIntExact(values.take(SettingKeys.MAX_BATCH)));
         if (memory.maxBatchBytes() > memory.chunkBudgetBytes()) {
-            values.problem("max.batch.bytes (%d) must not be above chunk.budget.bytes (%d), which has to hold a batch"
+            values.problem(("max.batch.bytes (%d) must not be above chunk.budget.bytes (%d), because one batch must fit"
+                            + " into that budget")
                     .formatted(memory.maxBatchBytes(), memory.chunkBudgetBytes()));
         }
         var disk = new DiskConfig(
@@ -260,7 +261,7 @@ public final class ConfigReader {
         return names;
     }
 
-    private static String variable(String name) {
+    static String variable(String name) {
         return ENVIRONMENT_PREFIX
                 + name.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
     }

@@ -67,7 +67,8 @@ final class ListenerSettings {
                     "public", Protocol.GRPC, DEFAULT_BIND, DEFAULT_BIND, false, isSecure, isSecure, null));
         }
         if (listeners.stream().noneMatch(l -> l.protocol() == Protocol.GRPC)) {
-            values.problem(KEY + " has none that speaks gRPC, as varve's own commands do; add one without a protocol");
+            values.problem(KEY
+                    + " has no listener that uses gRPC, which the varve command needs; add one with protocol: grpc");
         }
         for (ListenerConfig l : listeners) {
             String spoken = (l.protocol() == Protocol.GRPC ? "" : l.protocol().word() + ", ")
@@ -124,7 +125,10 @@ final class ListenerSettings {
             } else if (option.startsWith("auth=")) {
                 auth = new RawSetting(whole.name(), option.substring("auth=".length()), whole.origin());
             } else {
-                values.problem(whole, "may end with ?tls=on&auth=required, but ends with ?" + option);
+                values.problem(
+                        whole,
+                        "accepts only the options tls, auth and tls.directory, as in ?tls=on&auth=required, but has ?"
+                                + option);
             }
         }
         RawSetting setting = question < 0
@@ -203,14 +207,14 @@ final class ListenerSettings {
             values.problem(setting, "must be unique, but two listeners are called '" + name + "'");
         }
         if (named.directory() != null && !named.tls()) {
-            values.problem(named.directory(), "is for a listener with TLS, and " + name + " has none; add tls: on");
+            values.problem(named.directory(), "requires TLS, but listener " + name + " does not use it; add tls: on");
         }
         HostPort bound = address(bind, DEFAULT_BIND);
         HostPort told = advertised == null ? bound : address(advertised, bound);
         if (told.isWildcard()) {
             values.problem(
                     advertised == null ? bind : advertised,
-                    "(%s) is no address that clients can connect to; set advertised to one that they can reach"
+                    "(%s) is not an address that clients can connect to; set advertised to one that they can reach"
                             .formatted(told));
         }
         listeners.add(new ListenerConfig(

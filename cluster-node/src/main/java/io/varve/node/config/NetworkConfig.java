@@ -56,7 +56,7 @@ public record NetworkConfig(
         if (security.peerTls() != PeerTls.Mode.STRICT) {
             Stream.of(peerBind, raftBind)
                     .filter(bind -> !bind.isLoopback())
-                    .forEach(bind -> ports.add("port for nodes at " + bind));
+                    .forEach(bind -> ports.add("inter-node port at " + bind));
         }
         return ports;
     }

@@ -46,7 +46,8 @@ final class QuorumSettings {
                 voters.stream().filter(v -> v.nodeId() == nodeId).findFirst();
         HostPort advertised = given.or(() -> self.map(VoterAddress::peer)).orElse(peerBind);
         if (advertised.isWildcard()) {
-            values.problem("%s (%s) is no address that other nodes can connect to; set peer.advertised to one"
+            values.problem(("%s (%s) is not an address that other nodes can connect to; set peer.advertised to one that"
+                            + " they can reach")
                     .formatted(given.isPresent() ? "peer.advertised" : "peer.bind", advertised));
         }
         self.ifPresent(s -> checkOwnEntry(s, given));
@@ -81,7 +82,8 @@ final class QuorumSettings {
             }
         }
         if (!given.isEmpty() && !SIZES.contains(given.size())) {
-            values.problem("%s must name 1, 3 or 5 nodes, but names %d; more nodes than these join without a vote"
+            values.problem(("%s must name 1, 3 or 5 nodes, but names %d; leave any further nodes out of the list, and"
+                            + " they join as non-voters")
                     .formatted(VOTERS, given.size()));
         }
         return voters;
@@ -89,7 +91,7 @@ final class QuorumSettings {
 
     private void checkAddress(VoterAddress voter, HostPort address, Set<HostPort> addresses) {
         if (address.port() == 0 || address.isWildcard()) {
-            values.problem("%s: %s of node %d is no address that other nodes can connect to"
+            values.problem("%s: %s of node %d is not an address that other nodes can connect to"
                     .formatted(VOTERS, address, voter.nodeId()));
         } else if (!addresses.add(address)) {
             values.problem("%s has the address %s twice".formatted(VOTERS, address));

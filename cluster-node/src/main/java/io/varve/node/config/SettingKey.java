@@ -14,7 +14,8 @@ import java.util.function.ToLongFunction;
  * @param fallback the value when nothing is said; for a required setting only a placeholder after the problem is noted
  * @param unit of the value; empty for none
  * @param range what is allowed
- * @param reader the operator who would change it, and why
+ * @param description what the setting does and when to change it, in sentences
+ * @param defaultNote describes a default that depends on the machine or on other settings; empty if the default is fixed
  */
 record SettingKey<T>(
         String name,
@@ -23,15 +24,33 @@ record SettingKey<T>(
         boolean required,
         String unit,
         String range,
-        String reader) {
+        String description,
+        String defaultNote) {
 
-    static SettingKey<Integer> whole(String name, int fallback, int min, int max, String unit, String reader) {
-        return new SettingKey<>(
-                name, t -> Math.toIntExact(number(t, min, max)), fallback, false, unit, min + " to " + max, reader);
+    SettingKey(
+            String name,
+            Function<String, T> parser,
+            T fallback,
+            boolean required,
+            String unit,
+            String range,
+            String description) {
+        this(name, parser, fallback, required, unit, range, description, "");
     }
 
-    static SettingKey<Boolean> flag(String name, boolean fallback, String reader) {
-        return new SettingKey<>(name, SettingKey::isTrue, fallback, false, "", "true, false", reader);
+    static SettingKey<Integer> whole(String name, int fallback, int min, int max, String unit, String description) {
+        return new SettingKey<>(
+                name,
+                t -> Math.toIntExact(number(t, min, max)),
+                fallback,
+                false,
+                unit,
+                min + " to " + max,
+                description);
+    }
+
+    static SettingKey<Boolean> flag(String name, boolean fallback, String description) {
+        return new SettingKey<>(name, SettingKey::isTrue, fallback, false, "", "true, false", description);
     }
 
     /** Reads a boolean in any of the spellings that YAML has for it. */
@@ -43,7 +62,7 @@ record SettingKey<T>(
         };
     }
 
-    static SettingKey<Integer> millis(String name, int fallback, int min, int max, String reader) {
+    static SettingKey<Integer> millis(String name, int fallback, int min, int max, String description) {
         return new SettingKey<>(
                 name,
                 t -> Math.toIntExact(quantity(t, Quantities::millis, min, max)),
@@ -51,10 +70,10 @@ record SettingKey<T>(
                 false,
                 "ms",
                 min + " to " + max,
-                reader);
+                description);
     }
 
-    static SettingKey<Long> bytes(String name, long fallback, long min, long max, String reader) {
+    static SettingKey<Long> bytes(String name, long fallback, long min, long max, String description) {
         return new SettingKey<>(
                 name,
                 t -> quantity(t, Quantities::bytes, min, max),
@@ -62,14 +81,14 @@ record SettingKey<T>(
                 false,
                 "bytes",
                 min + " to " + max,
-                reader);
+                description);
     }
 
-    static SettingKey<HostPort> address(String name, HostPort fallback, String reader) {
-        return new SettingKey<>(name, HostPort::parse, fallback, false, "HOST:PORT", "port 0 to 65535", reader);
+    static SettingKey<HostPort> address(String name, HostPort fallback, String description) {
+        return new SettingKey<>(name, HostPort::parse, fallback, false, "HOST:PORT", "port 0 to 65535", description);
     }
 
-    static <E extends Enum<E>> SettingKey<E> choice(String name, E fallback, Class<E> type, String reader) {
+    static <E extends Enum<E>> SettingKey<E> choice(String name, E fallback, Class<E> type, String description) {
         String all = String.join(
                 ", ",
                 java.util.Arrays.stream(type.getEnumConstants()).map(Enum::name).toList());
@@ -87,20 +106,24 @@ record SettingKey<T>(
                 false,
                 "",
                 all,
-                reader);
+                description);
     }
 
-    static SettingKey<String> file(String name, String reader) {
-        return new SettingKey<>(name, String::strip, "", false, "path", "default: none", reader);
+    static SettingKey<String> file(String name, String description) {
+        return new SettingKey<>(name, String::strip, "", false, "path", "a file", description);
     }
 
     /** The same where another setting decides about its default. */
     SettingKey<T> orElse(T other) {
-        return new SettingKey<>(name, parser, other, required, unit, range, reader);
+        return new SettingKey<>(name, parser, other, required, unit, range, description, defaultNote);
+    }
+
+    SettingKey<T> withDefaultNote(String note) {
+        return new SettingKey<>(name, parser, fallback, required, unit, range, description, note);
     }
 
     SettingKey<T> asRequired() {
-        return new SettingKey<>(name, parser, fallback, true, unit, range, reader);
+        return new SettingKey<>(name, parser, fallback, true, unit, range, description, defaultNote);
     }
 
     private static long number(String text, long min, long max) {

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Every setting that stands alone. Lists of things are read by {@link ListenerSettings} and {@link ConfigReader}. */
+/** The scalar settings. Lists are read by {@link ListenerSettings} and {@link ConfigReader}. */
 final class SettingKeys {
 
     private static final long MIB = 1L << 20;
@@ -22,67 +22,108 @@ final class SettingKeys {
     private static final int MAX_MS = 7 * 24 * 3600 * 1000;
 
     static final SettingKey<Integer> NODE_ID = whole(
-                    "node.id", 1, 1, Integer.MAX_VALUE, "", "whoever adds a node: a number no other node has")
+                    "node.id",
+                    1,
+                    1,
+                    Integer.MAX_VALUE,
+                    "",
+                    "The id of this node. It must be unique in the cluster, and it cannot change after the"
+                            + " storage directory is formatted.")
             .asRequired();
     static final SettingKey<String> RACK = new SettingKey<>(
-            "node.rack", String::strip, "", false, "", "any text", "whoever places nodes in racks or zones");
-    static final SettingKey<String> CLUSTER_ID = new SettingKey<>(
-            "cluster.id",
+            "node.rack",
             String::strip,
             "",
             false,
             "",
-            "22 characters; default: what the directory says",
-            "whoever wants a disk of another cluster refused");
-    static final SettingKey<LogLevel> LOG_LEVEL =
-            choice("log.level", LogLevel.INFO, LogLevel.class, "whoever looks for the cause of a problem");
+            "any text",
+            "The rack or availability zone of this node. Topic creation and reassignment plans spread the"
+                    + " replicas of a partition across racks. Set it on every node: if one node has no rack, all"
+                    + " nodes count as one rack.");
+    static final SettingKey<String> CLUSTER_ID = new SettingKey<>(
+                    "cluster.id",
+                    String::strip,
+                    "",
+                    false,
+                    "",
+                    "22 characters of URL-safe base64",
+                    "The id of the cluster, which varve node format uses unless --cluster-id is given. When it is"
+                            + " set, the node refuses to start on a storage directory of another cluster.")
+            .withDefaultNote("the id in the storage directory");
+    static final SettingKey<LogLevel> LOG_LEVEL = choice(
+            "log.level",
+            LogLevel.INFO,
+            LogLevel.class,
+            "The level of the node's own log messages, which go to standard output. Set it to DEBUG while"
+                    + " you investigate a problem.");
 
     static final SettingKey<String> RAFT_DIRECTORY = new SettingKey<>(
-            "raft.directory",
-            String::strip,
-            "",
-            false,
-            "path",
-            "default: raft in the storage directory",
-            "whoever puts the metadata log on a disk of its own");
+                    "raft.directory",
+                    String::strip,
+                    "",
+                    false,
+                    "path",
+                    "a directory",
+                    "The directory of the metadata quorum's Raft log and snapshots. Set it before you format the"
+                            + " node to put the metadata log on a separate disk.")
+            .withDefaultNote("raft/ in the storage directory");
 
-    static final SettingKey<HostPort> PEER_BIND =
-            address("peer.bind", new HostPort("127.0.0.1", 7172), "whoever runs several nodes: reachable by them only");
-    static final SettingKey<Optional<HostPort>> PEER_ADVERTISED = new SettingKey<>(
-            "peer.advertised",
-            text -> Optional.of(HostPort.parse(text)),
-            Optional.empty(),
-            false,
-            "HOST:PORT",
-            "port 0 to 65535; default: this node's entry in quorum.voters, or else peer.bind",
-            "whoever runs nodes that reach each other by other addresses than they listen on");
-    static final SettingKey<HostPort> RAFT_BIND =
-            address("raft.bind", new HostPort("127.0.0.1", 7173), "whoever runs several nodes: reachable by them only");
+    static final SettingKey<HostPort> PEER_BIND = address(
+            "peer.bind",
+            new HostPort("127.0.0.1", 7172),
+            "The address on which this node listens for other nodes: replication, heartbeats and"
+                    + " forwarded requests. Change it when the nodes run on several machines, and make the port"
+                    + " reachable only by the other nodes.");
+    static final SettingKey<Optional<HostPort>> PEER_ADVERTISED = new SettingKey<Optional<HostPort>>(
+                    "peer.advertised",
+                    text -> Optional.of(HostPort.parse(text)),
+                    Optional.empty(),
+                    false,
+                    "HOST:PORT",
+                    "port 0 to 65535",
+                    "The address that other nodes use to connect to this node's peer port. Set it when that"
+                            + " differs from peer.bind, for example on a non-voter that binds 0.0.0.0, or behind NAT.")
+            .withDefaultNote("this node's entry in quorum.voters, or else peer.bind");
+    static final SettingKey<HostPort> RAFT_BIND = address(
+            "raft.bind",
+            new HostPort("127.0.0.1", 7173),
+            "The address on which this node listens for the other voters of the metadata quorum, if it is"
+                    + " a voter. Change it when the voters run on several machines, and make the port reachable"
+                    + " only by the other nodes.");
     static final SettingKey<HostPort> HTTP_BIND = address(
             "http.bind",
             new HostPort("127.0.0.1", 7180),
-            "whoever looks at the console, collects metrics or checks health");
+            "The address of the HTTP endpoint, which serves /metrics, /health/live, /health/ready and the"
+                    + " console. Change it when Prometheus or health probes run on another machine.");
 
     static final SettingKey<ConsoleClients> CONSOLE_CLIENTS = choice(
-            "console.clients",
-            ConsoleClients.LOOPBACK,
-            ConsoleClients.class,
-            "The addresses that the console answers. A port that Docker publishes needs ANY, the default with security on.");
+                    "console.clients",
+                    ConsoleClients.LOOPBACK,
+                    ConsoleClients.class,
+                    "The client addresses from which the console accepts requests. Set it to ANY in a container,"
+                            + " because a port that Docker publishes does not arrive on loopback.")
+            .withDefaultNote("LOOPBACK, or ANY with security: on");
 
     static final SettingKey<String> TLS_DIRECTORY = new SettingKey<>(
-            "tls.directory",
-            String::strip,
-            "",
-            false,
-            "path",
-            "default: tls in the storage directory",
-            "whoever has TLS: where tls.crt and tls.key are, and ca.crt for other nodes");
+                    "tls.directory",
+                    String::strip,
+                    "",
+                    false,
+                    "path",
+                    "a directory",
+                    "The directory of the node's certificate (tls.crt), its private key (tls.key) and the"
+                            + " cluster's CA certificates (ca.crt). The node reloads these files without a restart. Set it"
+                            + " when the certificates are mounted elsewhere.")
+            .withDefaultNote("tls/ in the storage directory");
 
     static final SettingKey<PeerTls.Mode> PEER_TLS = choice(
-            "peer.tls",
-            PeerTls.Mode.PLAIN,
-            PeerTls.Mode.class,
-            "whoever has nodes whose network others can read, too; STRICT with security on");
+                    "peer.tls",
+                    PeerTls.Mode.PLAIN,
+                    PeerTls.Mode.class,
+                    "Whether connections between nodes use mTLS. PLAIN connects in plaintext, MIXED connects with"
+                            + " TLS, and both accept either kind of connection if the node has a certificate. STRICT uses"
+                            + " and accepts only TLS. Use MIXED during the rolling restart that enables TLS.")
+            .withDefaultNote("PLAIN, or STRICT with security: on");
 
     static final SettingKey<String> SECURITY = new SettingKey<>(
             "security",
@@ -91,115 +132,242 @@ final class SettingKeys {
             false,
             "",
             "open, on",
-            "whoever listens beyond loopback: on is TLS and logins for every port");
+            "With on, every port uses TLS and requires authentication, unless peer.tls or a listener's"
+                    + " own tls or auth field overrides that. The health checks need no authentication. Set it to"
+                    + " on before the node listens beyond loopback.");
     static final SettingKey<String> ADMIN_FILE = SettingKey.file(
-            "admin.file", "whoever sets a cluster up unattended: NAME:PASSWORD of its first administrator");
+            "admin.file",
+            "A file whose first line is NAME:PASSWORD. If the cluster has no users, the node creates this"
+                    + " user as a super user; otherwise it ignores the file. Set it for an unattended installation.");
     static final SettingKey<String> HTTP_TOKEN_FILE = SettingKey.file(
-            "http.token.file", "whoever collects metrics with security on: the bearer token for /metrics");
+            "http.token.file",
+            "A file whose first line is the bearer token for /metrics and for the details of"
+                    + " /health/ready. It applies only with security: on, where metrics cannot be scraped without"
+                    + " it. The token can be replaced without a restart.");
     static final SettingKey<Integer> CONNECTIONS_PER_ADDRESS = whole(
-            "connections.per.address",
-            0,
-            0,
-            1_000_000,
-            "connections",
-            "whoever has many clients behind one address; 0 is no limit, 1000 with security on");
+                    "connections.per.address",
+                    0,
+                    0,
+                    1_000_000,
+                    "connections",
+                    "The maximum number of connections from one IP address to all client listeners together; 0"
+                            + " means no limit. The node closes further connections. Raise it when many clients share an"
+                            + " address, such as behind NAT or a proxy.")
+            .withDefaultNote("0, or 1000 with security: on");
 
-    static final SettingKey<Integer> IO_THREADS =
-            whole("io.threads", 8, 1, 256, "threads", "whoever has a disk that gains from more flushes at once");
-    static final SettingKey<Integer> COLD_READ_THREADS =
-            whole("cold.read.threads", 4, 1, 256, "threads", "whoever has many consumers far behind");
+    static final SettingKey<Integer> IO_THREADS = whole(
+            "io.threads",
+            8,
+            1,
+            256,
+            "threads",
+            "The number of threads that write and flush partition logs. Raise it for a disk that benefits"
+                    + " from more concurrent flushes.");
+    static final SettingKey<Integer> COLD_READ_THREADS = whole(
+            "cold.read.threads",
+            4,
+            1,
+            256,
+            "threads",
+            "The number of threads that read records from disk when they are not in the tail cache. Raise"
+                    + " it when many consumers are far behind.");
     static final SettingKey<Integer> PARTITION_LOOPS = whole(
-            "partition.loops", cores(), 1, 256, "threads", "whoever shares the machine; default: one for each core");
+                    "partition.loops",
+                    cores(),
+                    1,
+                    256,
+                    "threads",
+                    "The number of event loops among which this node's replicas are divided. The loops run on the"
+                            + " network threads. Lower it when the node shares its machine.")
+            .withDefaultNote("one per core");
     static final SettingKey<Integer> NETWORK_THREADS = whole(
-            "network.threads", cores(), 1, 256, "threads", "whoever shares the machine; default: one for each core");
+                    "network.threads",
+                    cores(),
+                    1,
+                    256,
+                    "threads",
+                    "The number of threads that serve connections and run the partition loops. The pool that"
+                            + " handles admin requests is twice as large. Lower it when the node shares its machine.")
+            .withDefaultNote("one per core");
 
     static final SettingKey<Long> CHUNK_BUDGET = bytes(
-            "chunk.budget.bytes", 64 * MIB, MIB, 64 * GIB, "whoever gives the node more direct memory for producers");
+            "chunk.budget.bytes",
+            64 * MIB,
+            MIB,
+            64 * GIB,
+            "The direct memory for batches that were received from producers and are not yet"
+                    + " acknowledged. When it is used up, the node applies backpressure to producers. It must be at"
+                    + " least max.batch.bytes. Raise it for many producers that write at once.");
     static final SettingKey<Long> READ_BUDGET = bytes(
             "read.budget.bytes",
             64 * MIB,
             MIB,
             64 * GIB,
-            "Direct memory for records that were read and that consumers have not received yet. Raise it for many consumers that read at once.");
-    static final SettingKey<Long> TAIL_CACHE =
-            bytes("tail.cache.bytes", 64 * MIB, 0, 64 * GIB, "whoever gives the node more direct memory for consumers");
+            "The direct memory for batches that were read for consumers and are not yet sent. When it is"
+                    + " used up, further reads wait. Raise it for many consumers that read at once.");
+    static final SettingKey<Long> TAIL_CACHE = bytes(
+            "tail.cache.bytes",
+            64 * MIB,
+            0,
+            64 * GIB,
+            "The direct memory that caches the newest batches of all partitions, so that consumers near"
+                    + " the end of a log are served without file reads. Raise it when consumers that lag only a"
+                    + " little miss the cache.");
     static final SettingKey<Long> MAX_BATCH = bytes(
-            "max.batch.bytes", 8 * MIB, 64 << 10, 64 * MIB, "whoever raises max.message.bytes of a topic above it");
+            "max.batch.bytes",
+            8 * MIB,
+            64 << 10,
+            64 * MIB,
+            "The size of the largest record batch that the node accepts, and the upper limit for a"
+                    + " topic's max.message.bytes. Raise it on every node before you raise max.message.bytes above"
+                    + " it.");
 
-    static final SettingKey<Long> DISK_SOFT =
-            bytes("disk.watermark.soft.bytes", 2 * GIB, 0, 1L << 50, "whoever wants to be warned earlier or later");
-    static final SettingKey<Long> DISK_HARD =
-            bytes("disk.watermark.hard.bytes", GIB, 0, 1L << 50, "whoever has a small disk, or wants a larger reserve");
-    static final SettingKey<Integer> DISK_CHECK =
-            millis("disk.check.interval.ms", 1000, 10, MAX_MS, "whoever has a small and fast disk");
+    static final SettingKey<Long> DISK_SOFT = bytes(
+            "disk.watermark.soft.bytes",
+            2 * GIB,
+            0,
+            1L << 50,
+            "When the storage directory's disk has less free space than this, the node reports"
+                    + " DISK_NEARLY_FULL and throttles producers, by up to one second per response at the hard"
+                    + " watermark. Raise it to be warned earlier.");
+    static final SettingKey<Long> DISK_HARD = bytes(
+            "disk.watermark.hard.bytes",
+            GIB,
+            0,
+            1L << 50,
+            "When the storage directory's disk has less free space than this, the node refuses appends"
+                    + " with DISK_FULL, until the free space is one eighth above it again. It must not exceed"
+                    + " disk.watermark.soft.bytes. Lower it for a small disk, or raise it for a larger reserve.");
+    static final SettingKey<Integer> DISK_CHECK = millis(
+            "disk.check.interval.ms",
+            1000,
+            10,
+            MAX_MS,
+            "How often the node measures the free disk space. Lower it for a small, fast disk that can"
+                    + " fill up between two checks.");
 
-    static final SettingKey<Integer> RETENTION_CHECK =
-            millis("retention.check.interval.ms", 30_000, 10, MAX_MS, "whoever needs space back sooner");
+    static final SettingKey<Integer> RETENTION_CHECK = millis(
+            "retention.check.interval.ms",
+            30_000,
+            10,
+            MAX_MS,
+            "How often the node deletes the segments that are past their topic's retention. Lower it to"
+                    + " reclaim disk space sooner.");
     static final SettingKey<Integer> FLUSH = millis(
             "flush.interval.ms",
             60_000,
             10,
             MAX_MS,
-            "whoever has topics with durability=written and wants to lose less with the power");
-    static final SettingKey<Integer> CHECKPOINT =
-            millis("checkpoint.interval.ms", 5000, 10, MAX_MS, "whoever wants a shorter recovery");
+            "How often the node flushes (fdatasync) the logs of topics with durability=written. Lower it"
+                    + " to lose fewer of their records in a power failure. Other topics are flushed before each"
+                    + " acknowledgement.");
+    static final SettingKey<Integer> CHECKPOINT = millis(
+            "checkpoint.interval.ms",
+            5000,
+            10,
+            MAX_MS,
+            "How often the node writes the high watermarks, recovery points and log start offsets of its"
+                    + " logs to disk. Lower it to shorten log recovery after a crash.");
 
     static final SettingKey<Integer> COMPACTION_CHECK = millis(
             "compaction.check.interval.ms",
             15_000,
             10,
             MAX_MS,
-            "whoever has compacted topics that change so fast that it matters");
+            "How often the node looks for logs that are due for compaction. Lower it for compacted topics"
+                    + " whose keys are overwritten very quickly.");
     static final SettingKey<Long> COMPACTION_RATE = bytes(
             "compaction.bytes.per.second",
             32 * MIB,
             64 << 10,
             64 * GIB,
-            "whoever wants compaction to be done sooner, or to leave the disk more to others: read and written");
+            "The maximum rate at which compaction reads and writes, both counted together. Raise it to"
+                    + " finish compaction sooner, or lower it to leave more disk bandwidth to clients.");
     static final SettingKey<Long> COMPACTION_KEY_MAP = bytes(
             "compaction.key.map.bytes",
             32 * MIB,
             MIB,
             16 * GIB,
-            "whoever has partitions with more keys than a pass takes: 30 bytes of heap for each");
+            "The heap memory for the key map of a compaction pass, which needs 30 bytes per key. A"
+                    + " partition with more keys is compacted in several passes. Raise it to need fewer passes.");
     static final SettingKey<Long> SCRUB_RATE = bytes(
             "scrub.bytes.per.second",
             8 * MIB,
             0,
             64 * GIB,
-            "whoever wants rot found sooner, or has no disk time to spare; 0: never");
-    static final SettingKey<Integer> SCRUB_INTERVAL =
-            millis("scrub.interval.ms", MAX_MS, 10, MAX_MS, "whoever wants everything read again more often");
+            "The maximum rate at which the scrubber rereads closed segments to detect corruption; 0"
+                    + " disables scrubbing. Raise it to detect corruption sooner, or lower it on a busy disk.");
+    static final SettingKey<Integer> SCRUB_INTERVAL = millis(
+            "scrub.interval.ms",
+            MAX_MS,
+            10,
+            MAX_MS,
+            "The pause between the end of one scrub pass over all logs and the start of the next. Lower"
+                    + " it to check the data more often.");
 
-    static final SettingKey<Integer> HEARTBEAT =
-            millis("heartbeat.interval.ms", 500, 10, 60_000, "whoever has a slow network");
-    static final SettingKey<Integer> SESSION =
-            millis("session.timeout.ms", 3000, 100, 600_000, "whoever sees nodes fenced that were only slow");
+    static final SettingKey<Integer> HEARTBEAT = millis(
+            "heartbeat.interval.ms",
+            500,
+            10,
+            60_000,
+            "How often the node sends a heartbeat to the controller. It must be at most half of"
+                    + " session.timeout.ms. On a slow network, raise both.");
+    static final SettingKey<Integer> SESSION = millis(
+            "session.timeout.ms",
+            3000,
+            100,
+            600_000,
+            "How long the controller waits for a node's heartbeat before it fences the node and moves its"
+                    + " partition leaderships. Use the same value on every node. Raise it if nodes are fenced when"
+                    + " they are only slow; failover from an unresponsive node then takes longer.");
 
     static final SettingKey<Boolean> AUTO_CREATE_TOPICS = SettingKey.flag(
             "auto.create.topics.enable",
             false,
-            "Kafka clients that expect a missing topic to be created when they ask for it");
+            "Whether the node creates a missing topic when a Kafka client requests its metadata. The gRPC"
+                    + " API never creates a topic on demand. Enable it on every node for applications that rely on"
+                    + " this Kafka behaviour.");
 
     static final SettingKey<Integer> GROUP_SESSION = millis(
             "group.consumer.session.timeout.ms",
             15_000,
             1000,
             3_600_000,
-            "whoever wants partitions of a dead member sooner, or has members that pause");
-    static final SettingKey<Integer> GROUP_HEARTBEAT =
-            millis("group.consumer.heartbeat.interval.ms", 1000, 100, 60_000, "whoever has many thousands of members");
-    static final SettingKey<Integer> GROUP_MEMBERS =
-            whole("group.consumer.max.size", 10_000, 1, 1_000_000, "members", "whoever has larger groups");
+            "How long the coordinator waits for a member's heartbeat before it removes the member and"
+                    + " reassigns its partitions. Members that use Kafka's classic group protocol set their own"
+                    + " timeout. Lower it to detect failed consumers sooner, or raise it for consumers that pause.");
+    static final SettingKey<Integer> GROUP_HEARTBEAT = millis(
+            "group.consumer.heartbeat.interval.ms",
+            1000,
+            100,
+            60_000,
+            "How often the members of a consumer group send a heartbeat, unless they use Kafka's classic"
+                    + " group protocol. It must be at most half of group.consumer.session.timeout.ms. Raise it when"
+                    + " there are many thousands of members.");
+    static final SettingKey<Integer> GROUP_MEMBERS = whole(
+            "group.consumer.max.size",
+            10_000,
+            1,
+            1_000_000,
+            "members",
+            "The maximum number of members in one consumer group. The coordinator refuses further"
+                    + " members. Raise it for larger groups.");
     static final SettingKey<Integer> OFFSETS_RETENTION = whole(
             "offsets.retention.minutes",
             7 * 24 * 60,
             1,
             10 * 366 * 24 * 60,
             "minutes",
-            "whoever stops groups for longer than a week, and wants them to find their positions");
-    static final SettingKey<Integer> OFFSETS_CHECK =
-            millis("offsets.retention.check.interval.ms", 600_000, 100, MAX_MS, "whoever wants old groups gone sooner");
+            "How long committed offsets are kept after a group has lost its last member, or for a topic"
+                    + " that no member subscribes to. Raise it if a group can be stopped for longer and must resume"
+                    + " from its committed offsets.");
+    static final SettingKey<Integer> OFFSETS_CHECK = millis(
+            "offsets.retention.check.interval.ms",
+            600_000,
+            100,
+            MAX_MS,
+            "How often the coordinator deletes expired committed offsets and the empty groups that they"
+                    + " leave. Lower it to remove them sooner.");
 
     static final List<SettingKey<?>> ALL = List.of(
             NODE_ID,

@@ -57,7 +57,7 @@ final class YamlSettings {
             return;
         }
         if (first != JsonToken.START_OBJECT) {
-            problems.add(at(parser) + ": a configuration is a list of KEY: VALUE lines, but this is not");
+            problems.add(at(parser) + ": the configuration must be a YAML mapping of KEY: VALUE lines");
             return;
         }
         object("", parser);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The node's configuration: one record per component, read once from YAML and the environment, checked as a whole.
- * Depends on nothing else of the node; every component gets its own part and never sees {@link
- * io.varve.node.config.NodeConfig}.
+ * The node's configuration. It is read once from YAML and the environment, validated as a whole, and split into one
+ * immutable record per component. This package also describes the settings for help and reference pages. It depends on no
+ * other package of the node.
  */
 @NullMarked
 package io.varve.node.config;

@@ -103,7 +103,7 @@ public final class ConsoleCalls implements AutoCloseable {
         ServerMethodDefinition<?, ?> method = methods.get(name);
         if (method == null) {
             throw Status.UNIMPLEMENTED
-                    .withDescription("the console has no call of this name; it only reads")
+                    .withDescription("the console does not offer this method; it offers only read-only methods")
                     .asRuntimeException();
         }
         return run(method, json, from);
@@ -117,7 +117,7 @@ public final class ConsoleCalls implements AutoCloseable {
         String shown = from.getRequestHeaders().getFirst("Authorization");
         // A token that bought the next one would never end.
         if (shown == null || !shown.toLowerCase(Locale.ROOT).startsWith("basic ")) {
-            throw invalid("a login needs a name and a password, as Authorization: Basic");
+            throw invalid("a login requires a user name and password in an Authorization: Basic header");
         }
         return authentication
                 .issueToken(await(authentication.byHeader(shown, way)))
@@ -158,7 +158,7 @@ public final class ConsoleCalls implements AutoCloseable {
         try {
             JsonFormat.parser().merge(json, request);
         } catch (IOException e) {
-            throw invalid("the request is not the JSON of a "
+            throw invalid("the request is not valid JSON for a "
                     + request.getDescriptorForType().getName() + ": " + e.getMessage());
         }
         if (request instanceof ReadRequest.Builder read) {
@@ -176,10 +176,12 @@ public final class ConsoleCalls implements AutoCloseable {
         } catch (TimeoutException e) {
             throw ErrorReasons.toStatus(ErrorReasons.error(
                     ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
-                    "the node has no answer after " + PATIENCE_SECONDS + " s"));
+                    "the request timed out after " + PATIENCE_SECONDS + " s"));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw Status.UNAVAILABLE.withDescription("the node stops").asRuntimeException();
+            throw Status.UNAVAILABLE
+                    .withDescription("the node is shutting down")
+                    .asRuntimeException();
         }
     }
 

@@ -60,7 +60,7 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
                         exchange,
                         503,
                         TEXT,
-                        "the console of this node is too busy, or stops; try again, or another node's");
+                        "this node's console is overloaded or shutting down; try again, or use the console of another node");
             }
         }
     }
@@ -92,7 +92,7 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
                     exchange,
                     413,
                     TEXT,
-                    "a request may have " + REQUEST_BYTES + " bytes, and this one has more; ask for less");
+                    "the request is larger than the limit of " + REQUEST_BYTES + " bytes; send a smaller one");
             return;
         }
         try {

@@ -20,17 +20,18 @@ public record SameSite(@Nullable Predicate<String> certified, boolean isRemote) 
     /** Why a request with these headers is not answered; empty if it is. Any port will do: tunnels have their own. */
     String refusal(InetAddress from, @Nullable String host, @Nullable String origin) {
         if (!isRemote && !from.isLoopbackAddress()) {
-            return "this console answers on the node's loopback only; use a tunnel, or see console.clients in docs/console.md";
+            return "this console accepts requests only from the node's loopback; use a tunnel, or see"
+                    + " console.clients in docs/console.md";
         }
         String name = host == null
                 ? ""
                 : host.toLowerCase(Locale.ROOT).replaceFirst(":\\d+$", "").replaceFirst("^\\[(.*)]$", "$1");
         if (!LOOPBACK.matcher(name).matches() && (certified == null || name.isEmpty() || !certified.test(name))) {
-            return "the Host of this request is not this node; call it "
-                    + (certified == null ? "localhost" : "by a name in its certificate");
+            return "the Host header of this request does not name this node; open the console "
+                    + (certified == null ? "at localhost" : "at a host name in the node's certificate");
         }
         if (origin != null && !origin.equalsIgnoreCase((certified == null ? "http://" : "https://") + host)) {
-            return "the Origin of this request is another site; open the console at the node itself";
+            return "the Origin header of this request names another site; open the console at the node's own address";
         }
         return "";
     }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The page at the HTTP port. It has no facts and no rights of its own: it calls methods of the public API that read, as JSON. */
+/**
+ * The web console on the HTTP port. It serves static files and translates JSON requests into read-only calls of the public
+ * API, with the browser's own principal. It has no state or permissions of its own.
+ */
 @NullMarked
 package io.varve.node.console;
 

@@ -64,7 +64,7 @@ final class ControlMessages {
         return switch (response.getOutcomeCase()) {
             case APPLIED -> applied(response.getApplied());
             case REFUSED -> refusal(response.getRefused());
-            case OUTCOME_NOT_SET -> new VoterAnswer.Unreachable<>(true, "its answer says nothing");
+            case OUTCOME_NOT_SET -> new VoterAnswer.Unreachable<>(true, "its response was empty");
         };
     }
 
@@ -73,7 +73,7 @@ final class ControlMessages {
             var result = ResultCodec.decode(CommandReply.parseFrom(applied.getReply()));
             return new VoterAnswer.Given<>(new ApplyReply(applied.getIndex(), applied.getTerm(), result));
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-            return new VoterAnswer.Unreachable<>(true, "its answer cannot be read: " + e.getMessage());
+            return new VoterAnswer.Unreachable<>(true, "its response could not be parsed: " + e.getMessage());
         }
     }
 
@@ -125,7 +125,7 @@ final class ControlMessages {
                         new HeartbeatReply(a.getControllerEpoch(), a.getFenced(), a.getMayStop(), a.getFencedIndex()));
             }
             case REFUSED -> refusal(response.getRefused());
-            case OUTCOME_NOT_SET -> new VoterAnswer.Unreachable<>(true, "its answer says nothing");
+            case OUTCOME_NOT_SET -> new VoterAnswer.Unreachable<>(true, "its response was empty");
         };
     }
 }

@@ -193,7 +193,7 @@ public final class ControllerClient implements AutoCloseable {
         }
 
         private MetadataRejection gaveUp(MetadataRejection last) {
-            String message = "no active controller took this within %d ms, last answer: %s"
+            String message = "no active controller accepted the request within %d ms; the last error was: %s"
                     .formatted(patience.toMillis(), last.getMessage());
             return perhapsApplied
                     ? MetadataRejection.indeterminate(ErrorReason.ERROR_REASON_QUORUM_UNAVAILABLE, message)

@@ -151,7 +151,7 @@ public final class ControllerGrpcService extends ControllerServiceImplBase {
                 if (!ended && !answers.isCancelled()) {
                     ended = true;
                     answers.onError(Status.UNAVAILABLE
-                            .withDescription("this node gave up its vote; ask it again")
+                            .withDescription("this node is no longer a voter; retry on a new stream")
                             .asRuntimeException());
                 }
             }
@@ -177,7 +177,7 @@ public final class ControllerGrpcService extends ControllerServiceImplBase {
             }
             BrokerRef gone = broker;
             if (gone != null && newest.remove(gone.nodeId(), this)) {
-                LOG.debug("the heartbeats of node {} broke off", gone.nodeId());
+                LOG.debug("the heartbeat stream of node {} was closed", gone.nodeId());
                 controller.heartbeatsBrokeOff(gone);
             }
         }

@@ -52,9 +52,9 @@ public final class DiskNotes extends VoterServiceGrpc.VoterServiceImplBase imple
                 observer.onError(
                         Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException());
             } catch (IOException e) {
-                LOG.error("what was learned of the disk of node {} cannot be stored", request.getNodeId(), e);
+                LOG.error("could not store the liveness note of node {}", request.getNodeId(), e);
                 observer.onError(Status.INTERNAL
-                        .withDescription("the Raft directory failed")
+                        .withDescription("could not write to the raft directory")
                         .asRuntimeException());
             }
         });
@@ -65,7 +65,7 @@ public final class DiskNotes extends VoterServiceGrpc.VoterServiceImplBase imple
         var cluster = Uuids.toText(own.identity().clusterId());
         var voters = own.voters().stream().map(VoterId::toString).toList();
         if (!request.getClusterId().equals(cluster)) {
-            return refusal(Verdict.VERDICT_OTHER_CLUSTER, "node %d is of cluster %s", cluster);
+            return refusal(Verdict.VERDICT_OTHER_CLUSTER, "node %d belongs to cluster %s", cluster);
         }
         boolean formedIt = !request.getVotersList().isEmpty();
         boolean joined = own.joinedAs().isPresent();
@@ -77,13 +77,13 @@ public final class DiskNotes extends VoterServiceGrpc.VoterServiceImplBase imple
         if (known.isKnown() && known.index() >= request.getVotersKnown() && !known.contains(asker.peerName())) {
             return refusal(
                     Verdict.VERDICT_NO_VOTE,
-                    "node %d knows that the metadata quorum has decided to go on without this voter of node %s",
+                    "node %d reports that this voter of node %s was removed from the metadata quorum",
                     request.getNodeId());
         }
         if (formedIt && joined && request.getVotersKnown() == 0 && request.getLastLife() == VoterLife.NONE) {
             return refusal(
                     Verdict.VERDICT_OTHER_DISK,
-                    "node %d came to a quorum in which node %s had a vote before",
+                    "node %d joined a quorum in which node %s was already a voter",
                     request.getNodeId());
         }
         var disk = Uuids.fromText(request.getDiskId());
@@ -96,12 +96,12 @@ public final class DiskNotes extends VoterServiceGrpc.VoterServiceImplBase imple
             case OTHER_DISK ->
                 refusal(
                         Verdict.VERDICT_OTHER_DISK,
-                        "node %d knows node %s from before, with another disk",
+                        "node %d has a record of node %s with another disk",
                         request.getNodeId());
             case OLDER_COPY ->
                 refusal(
                                 Verdict.VERDICT_OLDER_COPY,
-                                "node %d has noted a later life of node %s than its directory knows",
+                                "node %d has recorded a later incarnation of node %s than its raft directory contains",
                                 request.getNodeId())
                         .toBuilder()
                         .setNotedLife(directory.notedLife(asker))

@@ -29,13 +29,16 @@ public final class FeedLoop implements AutoCloseable {
     private final AtomicLong numbers = new AtomicLong();
     private final Loop loop;
 
-    /** A stream that a node has opened. <i>Confined to the loop.</i> */
+    /** A metadata stream that a non-voter has opened to this voter. <i>Confined to the loop.</i> */
     public interface Inbound {
 
-        /** Returns whether it takes more; if not, {@link #ready} is to be called. Dropped silently when the stream is gone. */
+        /**
+         * Sends the message, or drops it if the stream is closed. Returns whether the stream accepts more; after false, the
+         * stream calls {@link #ready} when it does.
+         */
         boolean send(StreamMessage.ToFollower message);
 
-        /** Nothing more is sent. */
+        /** Closes the stream. */
         void end();
     }
 
@@ -48,7 +51,7 @@ public final class FeedLoop implements AutoCloseable {
     public static FeedLoop start(Loop.Factory loops, MetadataQuorum quorum, FeedSettings settings, TaskWatch watch) {
         FeedLoop started = new FeedLoop(loops, quorum, settings, watch);
         quorum.listen(started.new Applied());
-        RepeatedTask.start(started.loop, "feeding the metadata", TICK, watch, started::tick);
+        RepeatedTask.start(started.loop, "serving metadata to non-voters", TICK, watch, started::tick);
         return started;
     }
 

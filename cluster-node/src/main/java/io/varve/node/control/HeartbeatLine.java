@@ -137,7 +137,7 @@ final class HeartbeatLine {
                     return;
                 }
             }
-            answer.complete(new VoterAnswer.Unreachable<>(false, "the stream broke"));
+            answer.complete(new VoterAnswer.Unreachable<>(false, "the heartbeat stream is closed"));
         }
 
         @Override

@@ -66,7 +66,7 @@ public final class MetadataDialler implements MetadataStream.Dialler {
         @Override
         public void cancel() {
             if (requests != null) {
-                requests.cancel("another voter is followed", null);
+                requests.cancel("the node switched to another voter", null);
             }
         }
 
@@ -77,7 +77,7 @@ public final class MetadataDialler implements MetadataStream.Dialler {
 
         @Override
         public void onError(Throwable why) {
-            LOG.debug("a metadata stream broke: {}", Status.fromThrowable(why));
+            LOG.debug("a metadata stream failed: {}", Status.fromThrowable(why));
             onEnd.run();
         }
 

@@ -98,7 +98,7 @@ final class MetadataMessages {
                 boolean diverged = refused.getReason() == FollowRefusal.FOLLOW_REFUSAL_DIVERGED;
                 yield new Refused(subscription, diverged ? Refusal.DIVERGED : Refusal.STARTING, refused.getDetail());
             }
-            case MESSAGE_NOT_SET -> throw new IllegalArgumentException("a metadata message says nothing");
+            case MESSAGE_NOT_SET -> throw new IllegalArgumentException("a metadata stream message is empty");
         };
     }
 

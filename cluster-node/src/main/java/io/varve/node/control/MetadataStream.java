@@ -42,8 +42,8 @@ public final class MetadataStream implements MetadataSource, AutoCloseable {
     public interface Dialler {
 
         /**
-         * @param onMessage hears what the voter says, on any thread
-         * @param onEnd hears on any thread that the stream broke or could not be opened
+         * @param onMessage receives the voter's messages, on any thread
+         * @param onEnd runs on any thread when the stream fails or cannot be opened
          */
         Outbound dial(int voter, Consumer<StreamMessage.ToFollower> onMessage, Runnable onEnd);
     }
@@ -51,10 +51,10 @@ public final class MetadataStream implements MetadataSource, AutoCloseable {
     /** A stream to a voter. <i>Confined to the loop.</i> */
     public interface Outbound {
 
-        /** Takes it at once, whether the stream is connected already or not. */
+        /** Sends the request without blocking, even if the stream is not connected yet. */
         void send(StreamMessage.Subscribe request);
 
-        /** Nothing is wanted of it any more. */
+        /** Cancels the stream. */
         void cancel();
     }
 
@@ -84,7 +84,7 @@ public final class MetadataStream implements MetadataSource, AutoCloseable {
             Consumer<String> onDiverged) {
         MetadataStream stream = new MetadataStream(loops, nodeId, voters, dialler, settings, watch, onDiverged);
         stream.loop.post(stream::tick);
-        RepeatedTask.start(stream.loop, "following the metadata", TICK, watch, stream::tick);
+        RepeatedTask.start(stream.loop, "fetching metadata from the voters", TICK, watch, stream::tick);
         return stream;
     }
 
@@ -177,7 +177,7 @@ public final class MetadataStream implements MetadataSource, AutoCloseable {
 
         @Override
         public void diverged(String detail) {
-            LOG.error("node {}: its metadata is not the cluster's: {}", nodeId, detail);
+            LOG.error("node {}: its metadata has diverged from the cluster's: {}", nodeId, detail);
             onDiverged.accept(detail);
         }
     }

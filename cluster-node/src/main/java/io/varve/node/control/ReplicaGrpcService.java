@@ -16,11 +16,11 @@ public final class ReplicaGrpcService extends ReplicaServiceImplBase {
 
     private final Replicas replicas;
 
-    /** Who knows. */
+    /** Reports the state of this node's replicas to the controller. */
     @FunctionalInterface
     public interface Replicas {
 
-        /** Unreachable: this is not the node's registration, or it knows nothing of it yet. Must not block. */
+        /** Returns Unreachable if the epoch is not this node's, or if the node cannot report on the replica yet. Must not block. */
         ReplicaAnswer report(long brokerEpoch, ReplicaId replica);
     }
 

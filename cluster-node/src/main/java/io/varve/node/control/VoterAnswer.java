@@ -4,21 +4,21 @@ package io.varve.node.control;
 import io.varve.metadata.MetadataRejection;
 import org.jspecify.annotations.Nullable;
 
-/** What came of a question to one voter. <i>Immutable.</i> */
+/** The outcome of one request to one voter. <i>Immutable.</i> */
 public sealed interface VoterAnswer<T> {
 
-    /** It took it. */
+    /** The voter accepted the request and returned this value. */
     record Given<T>(T value) implements VoterAnswer<T> {}
 
     /**
-     * It refused it as a whole.
+     * The voter refused the whole request.
      *
-     * @param hint the node that it takes for the active controller; 0 for nobody
+     * @param hint the node that the voter believes to be the active controller; 0 if it knows none
      */
     record Refused<T>(MetadataRejection rejection, int hint) implements VoterAnswer<T> {}
 
     /**
-     * No answer, and there will be none.
+     * The voter did not respond, and no response will arrive.
      *
      * @param sent whether the voter may have got it
      */

@@ -10,24 +10,27 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
-/** The voters, one at a time, whoever of them is the active controller. <i>Thread-safe.</i> Futures never fail. */
+/**
+ * Sends requests to individual voters, any of which may be the active controller. <i>Thread-safe.</i> The futures never
+ * complete exceptionally: a failure is a {@link VoterAnswer}.
+ */
 public interface VoterPort {
 
-    /** Their node ids, in the order in which this node asks them: itself first if it is one. */
+    /** Returns the voters' node ids in the order in which to try them. This node comes first if it is a voter. */
     List<Integer> voters();
 
     /** Whether this node is the active controller. May be out of date the moment it is read. */
     boolean isActiveHere();
 
-    /** Asks once, without a second try. The image of this node may not have the reply's index yet. */
+    /** Sends the command once, without retries. This node's metadata image may still be behind the index in the reply. */
     CompletableFuture<VoterAnswer<ApplyReply>> execute(int voter, MetadataCommand command);
 
-    /** Sends a sign of life on the stream to this voter, which is opened when there is none. */
+    /** Sends a heartbeat on the stream to this voter, and opens the stream if necessary. */
     CompletableFuture<VoterAnswer<HeartbeatReply>> heartbeat(int voter, BrokerHeartbeat heartbeat);
 
-    /** The listener hears, on any thread, when {@link #voters} has changed. */
+    /** Registers a listener that is called, on any thread, when {@link #voters} changes. */
     default void onChanged(Consumer<List<Integer>> listener) {}
 
-    /** The listener hears on an event loop when the stream of heartbeats to a voter is gone: the voter may be too. */
+    /** Registers a listener that is called, on an event loop, with the id of a voter whose heartbeat stream has failed. */
     void onBroken(IntConsumer listener);
 }

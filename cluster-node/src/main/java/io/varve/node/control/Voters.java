@@ -149,7 +149,7 @@ public final class Voters implements VoterPort, AutoCloseable {
 
         @Override
         public void onCompleted() {
-            answer.complete(new VoterAnswer.Unreachable<>(true, "it ended the call without an answer"));
+            answer.complete(new VoterAnswer.Unreachable<>(true, "it ended the call without a response"));
         }
     }
 
@@ -177,7 +177,7 @@ public final class Voters implements VoterPort, AutoCloseable {
 
     private static <T> CompletableFuture<VoterAnswer<T>> unreachable(int voter) {
         return CompletableFuture.completedFuture(
-                new VoterAnswer.Unreachable<>(false, "nobody knows the address of node " + voter));
+                new VoterAnswer.Unreachable<>(false, "the address of node " + voter + " is unknown"));
     }
 
     /** Ends the streams of heartbeats. */

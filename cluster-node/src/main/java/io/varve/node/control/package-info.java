@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What nodes and controllers say to each other on the peer port: commands, signs of life, metadata for nodes that do not
- * vote, and how a controller reaches out. Knows gRPC, the peer channels and the metadata's cores; no partitions.
+ * The traffic between nodes and controllers on the peer port: commands, heartbeats, the metadata stream for non-voters, and
+ * the controller's probes of nodes. It depends on gRPC, the peer channels and the metadata cores, but not on partitions.
  */
 @NullMarked
 package io.varve.node.control;

@@ -189,7 +189,7 @@ public final class HttpEndpoint implements AutoCloseable {
         try {
             writing.get();
         } catch (ExecutionException | CancellationException | InterruptedException e) {
-            throw new IOException("the answer was not taken", e);
+            throw new IOException("could not send the HTTP response", e);
         }
     }
 

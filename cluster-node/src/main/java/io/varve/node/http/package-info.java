@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Health and metrics over HTTP, for orchestrators and collectors. Depends on the metrics registry only.
+ * The HTTP endpoint, which serves the health checks and Prometheus metrics and hosts the console's handler.
  */
 @NullMarked
 package io.varve.node.http;

@@ -45,7 +45,7 @@ public final class SettingDescriptions {
                         .setDefaultValue(entry.fallback().equals(SettingsHelp.REQUIRED) ? "" : entry.fallback())
                         .setUnit(entry.unit())
                         .setAllowed(entry.allowed())
-                        .setMeaning("For " + entry.reader() + ".")
+                        .setMeaning(entry.explanation())
                         .setTakesEffect(TAKES_EFFECT)
                         .build())
                 .toList();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Where log lines go and what they look like.
+ * The node's log output: its format, its non-blocking queue, and the suppression of repeated messages.
  */
 @NullMarked
 package io.varve.node.logging;

@@ -22,18 +22,23 @@ public final class BudgetMetrics implements MultiCollector {
     @Override
     public MetricSnapshots collect() {
         List<Usage> all = budgets.stream().map(MemoryBudget::usage).toList();
-        GaugeSnapshot.Builder holders =
-                named("holder_bytes", "bytes of the three largest holders, only while the budget is exhausted");
+        GaugeSnapshot.Builder holders = named(
+                "holder_bytes",
+                "Memory held by each of the three largest clients; present only while the budget is exhausted.");
         all.forEach(usage -> usage.largest()
                 .forEach(holder ->
                         holders.dataPoint(point(labels(usage).add("client", holder.client()), holder.bytes()))));
         return new MetricSnapshots(
-                gauge("used_bytes", "direct memory that is charged to the budget", all, Usage::usedBytes),
-                gauge("limit_bytes", "size of the budget", all, Usage::limitBytes),
-                gauge("waiting_connections", "connections that wait for the budget", all, Usage::waiting),
+                gauge("used_bytes", "Direct memory that is charged to the memory budget.", all, Usage::usedBytes),
+                gauge("limit_bytes", "Size of the memory budget.", all, Usage::limitBytes),
+                gauge(
+                        "waiting_connections",
+                        "Connections that are waiting for the memory budget.",
+                        all,
+                        Usage::waiting),
                 gauge(
                         "exhausted",
-                        "1 while connections have been waiting for more than a second",
+                        "1 while connections have been waiting for the memory budget for more than a second, otherwise 0.",
                         all,
                         usage -> usage.isExhausted() ? 1 : 0),
                 holders.build());

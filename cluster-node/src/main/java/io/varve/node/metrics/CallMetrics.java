@@ -37,11 +37,11 @@ public final class CallMetrics implements CallObserver {
         MethodCounters(String method) {
             this.method = method;
             Gauge.builder("varve.calls.open", open, AtomicInteger::get)
-                    .description("calls and streams under way")
+                    .description("Client requests and streams in flight.")
                     .tag("method", method)
                     .register(registry);
-            received = counter("varve.messages.received", "messages from clients", method);
-            sent = counter("varve.messages.sent", "messages to clients", method);
+            received = counter("varve.messages.received", "Protocol messages received from clients.", method);
+            sent = counter("varve.messages.sent", "Protocol messages sent to clients.", method);
         }
 
         void received(int payloadBytes) {
@@ -49,7 +49,7 @@ public final class CallMetrics implements CallObserver {
             if (payloadBytes > 0) {
                 Counter bytes = receivedBytes;
                 if (bytes == null) {
-                    bytes = counter(RECEIVED_BYTES, "bytes of record batches from clients", method);
+                    bytes = counter(RECEIVED_BYTES, "Bytes of record batches received from clients.", method);
                     receivedBytes = bytes;
                 }
                 bytes.increment(payloadBytes);
@@ -61,7 +61,7 @@ public final class CallMetrics implements CallObserver {
             if (payloadBytes > 0) {
                 Counter bytes = sentBytes;
                 if (bytes == null) {
-                    bytes = counter(SENT_BYTES, "bytes of record batches to clients", method);
+                    bytes = counter(SENT_BYTES, "Bytes of record batches sent to clients.", method);
                     sentBytes = bytes;
                 }
                 bytes.increment(payloadBytes);
@@ -90,7 +90,7 @@ public final class CallMetrics implements CallObserver {
         ended.computeIfAbsent(
                         method + " " + status,
                         key -> Counter.builder("varve.calls")
-                                .description("calls that ended")
+                                .description("Completed client requests and streams.")
                                 .tags("method", method, "status", status)
                                 .register(registry))
                 .increment();

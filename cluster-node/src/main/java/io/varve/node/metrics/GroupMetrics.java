@@ -25,10 +25,13 @@ public final class GroupMetrics implements MultiCollector {
 
     @Override
     public MetricSnapshots collect() {
-        GaugeSnapshot.Builder members = gauge("members", "members of the group");
-        GaugeSnapshot.Builder committed = gauge("committed", "offset of the next record that the group is to read");
-        GaugeSnapshot.Builder lag = gauge("lag", "committed records that the group has not done");
-        GaugeSnapshot.Builder seconds = gauge("lag_seconds", "how long the next record has waited for the group");
+        GaugeSnapshot.Builder members = gauge("members", "Members of the consumer group.");
+        GaugeSnapshot.Builder committed =
+                gauge("committed", "Committed offset of the consumer group: the next record that it will read.");
+        GaugeSnapshot.Builder lag =
+                gauge("lag", "Consumer lag: the records between the group's committed offset and the high watermark.");
+        GaugeSnapshot.Builder seconds =
+                gauge("lag_seconds", "Consumer lag in time: how long the next record has been waiting for the group.");
         for (GroupDescription group : groups.get()) {
             members.dataPoint(point(Labels.of("group", group.getGroup()), group.getMembersCount()));
             for (GroupOffset at : group.getOffsetsList()) {

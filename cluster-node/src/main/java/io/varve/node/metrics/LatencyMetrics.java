@@ -40,12 +40,12 @@ public final class LatencyMetrics implements DataTimes {
         appends = timer(
                 registry,
                 "varve.produce.duration",
-                "time from the arrival of a batch until it was acknowledged, as acks and durability ask for it");
+                "Produce latency: the time from the arrival of a batch to its acknowledgement, including the waits that acks and durability require.");
         reads = timer(
                 registry,
                 "varve.fetch.duration",
-                "time until committed batches were found for a consumer that had room for them, in memory or on the disk");
-        flushes = timer(registry, "varve.flush.duration", "time that the disk took for one flush (fdatasync)");
+                "Fetch latency: the time to read committed batches from memory or disk for a consumer that is ready to receive them.");
+        flushes = timer(registry, "varve.flush.duration", "Duration of one disk flush (fdatasync).");
     }
 
     private static Timer timer(MeterRegistry registry, String name, String meaning) {

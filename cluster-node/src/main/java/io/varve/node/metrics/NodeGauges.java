@@ -24,27 +24,31 @@ public final class NodeGauges {
     /** @param directory on the disk */
     public static void bindDisk(MeterRegistry registry, DiskWatch disk, Path directory) {
         File onDisk = directory.toFile();
-        gauge(registry, "varve.disk.total.bytes", "size of the data directory's disk", onDisk::getTotalSpace);
+        gauge(registry, "varve.disk.total.bytes", "Total size of the storage directory's disk.", onDisk::getTotalSpace);
         gauge(
                 registry,
                 "varve.disk.free.bytes",
-                "free space on the data directory's disk",
+                "Free space on the storage directory's disk.",
                 () -> disk.now().freeBytes());
         gauge(
                 registry,
                 "varve.disk.full",
-                "1 while appends are refused with DISK_FULL",
+                "1 while appends are refused with DISK_FULL, otherwise 0.",
                 () -> disk.refusal() != null ? 1 : 0);
         gauge(
                 registry,
                 "varve.disk.throttle.seconds",
-                "what producers are asked to wait between two answers because the disk fills",
+                "Throttle time per produce response because the disk is nearly full.",
                 () -> disk.throttleMillis() / 1000.0);
-        gauge(registry, "varve.disk.throttle.ms", "the same in milliseconds", disk::throttleMillis);
+        gauge(
+                registry,
+                "varve.disk.throttle.ms",
+                "Throttle time per produce response in milliseconds.",
+                disk::throttleMillis);
         gauge(
                 registry,
                 "varve.disk.offline",
-                "1 when a write or flush has failed and the data directory is not used any more",
+                "1 if the storage directory is offline after a failed write or flush, otherwise 0.",
                 () -> disk.now().state() == DiskWatch.State.OFFLINE ? 1 : 0);
     }
 
@@ -52,30 +56,49 @@ public final class NodeGauges {
         gauge(
                 registry,
                 "varve.metadata.applied.index",
-                "index of the metadata log that all replicas here have applied",
+                "Index of the metadata log that all replicas on this node have applied.",
                 follower::appliedIndex);
     }
 
     public static void bindScrub(MeterRegistry registry, Scrubber scrubber) {
-        count(registry, "varve.scrub.bytes", "bytes of batches that were read again", scrubber, Scrubber::bytes);
-        count(registry, "varve.scrub.passes", "passes over everything that is sealed", scrubber, Scrubber::passes);
+        count(
+                registry,
+                "varve.scrub.bytes",
+                "Bytes of record batches that the scrubber has verified.",
+                scrubber,
+                Scrubber::bytes);
+        count(
+                registry,
+                "varve.scrub.passes",
+                "Completed scrub passes over all closed segments.",
+                scrubber,
+                Scrubber::passes);
         count(
                 registry,
                 "varve.scrub.repaired.files",
-                "damaged files that were built anew",
+                "Damaged files that the scrubber rebuilt.",
                 scrubber,
                 Scrubber::repaired);
-        count(registry, "varve.scrub.damaged.logs", "logs that were found damaged", scrubber, Scrubber::damaged);
-        gauge(registry, "varve.scrub.logs.left", "logs that the present pass has before it", scrubber::logsLeft);
+        count(
+                registry,
+                "varve.scrub.damaged.logs",
+                "Logs that the scrubber found damaged.",
+                scrubber,
+                Scrubber::damaged);
+        gauge(
+                registry,
+                "varve.scrub.logs.left",
+                "Logs that remain to be checked in the current scrub pass.",
+                scrubber::logsLeft);
     }
 
     public static void bindTasks(MeterRegistry registry, TaskHealth tasks) {
         gauge(
                 registry,
                 "varve.tasks.failing",
-                "periodic tasks (retention, compaction, checks, ...) that failed when they last ran",
+                "Periodic tasks, such as retention and compaction, whose last run failed.",
                 tasks::failing);
-        count(registry, "varve.task.failures", "runs of periodic tasks that failed", tasks, TaskHealth::failures);
+        count(registry, "varve.task.failures", "Failed runs of periodic tasks.", tasks, TaskHealth::failures);
     }
 
     public static void bindAccess(
@@ -84,26 +107,26 @@ public final class NodeGauges {
         count(
                 registry,
                 "varve.connections.refused",
-                "connections that were closed for connections.per.address",
+                "Connections that were closed because their address exceeded connections.per.address.",
                 registry,
                 any -> refusedConnections.getAsLong());
         count(
                 registry,
                 "varve.unchecked.calls",
-                "gRPC calls that were aborted because they responded without a permission check: a defect",
+                "gRPC calls that were aborted because they responded without an authorization check. Any value above 0 indicates a bug.",
                 registry,
                 any -> uncheckedCalls.getAsLong());
         count(
                 registry,
                 "varve.audit.lines.dropped",
-                "lines of the audit log that standard output did not take in time",
+                "Audit log lines that were dropped because standard output was too slow.",
                 registry,
                 any -> NodeLogging.droppedAuditLines());
     }
 
     public static void bindChunks(MeterRegistry registry) {
-        gauge(registry, "varve.chunks.open", "batches in memory", Chunk::openCount);
-        gauge(registry, "varve.chunks.open.bytes", "bytes of batches in memory", Chunk::openBytes);
+        gauge(registry, "varve.chunks.open", "Record batches held in memory.", Chunk::openCount);
+        gauge(registry, "varve.chunks.open.bytes", "Bytes of the record batches held in memory.", Chunk::openBytes);
     }
 
     /** @param source is kept alive by somebody else: the registry of counters does not, and would stand still without a word */

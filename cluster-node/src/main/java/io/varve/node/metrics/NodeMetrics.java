@@ -32,7 +32,7 @@ public final class NodeMetrics implements AutoCloseable {
         registry.config().meterFilter(new ReplacedNames());
         times = new LatencyMetrics(registry);
         Gauge.builder("varve.node.info", () -> 1)
-                .description("1, with the node's id and version as labels")
+                .description("Always 1. The labels give the node's id and version.")
                 .tags("node", Integer.toString(nodeId), "version", version)
                 .register(registry);
     }
@@ -48,7 +48,7 @@ public final class NodeMetrics implements AutoCloseable {
         gc.bindTo(registry);
         bindUnderCustomaryNames();
         Gauge.builder("varve.buffers.pooled.bytes", PooledByteBufAllocator.DEFAULT.metric()::usedDirectMemory)
-                .description("direct memory that the pool of network buffers holds")
+                .description("Direct memory held by the network buffer pool.")
                 .register(registry);
     }
 
@@ -56,11 +56,11 @@ public final class NodeMetrics implements AutoCloseable {
     private void bindUnderCustomaryNames() {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof com.sun.management.OperatingSystemMXBean system) {
             FunctionCounter.builder("process.cpu.seconds", system, s -> s.getProcessCpuTime() / 1e9)
-                    .description("processor time that the process has used")
+                    .description("CPU time that the process has used.")
                     .register(registry);
         }
         Gauge.builder("system.cpus", Runtime.getRuntime()::availableProcessors)
-                .description("processors that the process may use")
+                .description("CPUs available to the process.")
                 .register(registry);
     }
 

@@ -30,23 +30,32 @@ public final class PartitionMetrics implements MultiCollector {
     private static final List<Column> COLUMNS = List.of(
             new Column(
                     "log_start_offset",
-                    "first offset that still exists",
+                    "Log start offset: the first offset that the replica still has.",
                     s -> s.positions().logStartOffset()),
             new Column(
                     "high_watermark",
-                    "end of the committed records (exclusive)",
+                    "High watermark: the end of the committed records (exclusive).",
                     s -> s.positions().highWatermark()),
             new Column(
                     "log_end_offset",
-                    "end of the log (exclusive)",
+                    "Log end offset of the replica (exclusive).",
                     s -> s.positions().logEndOffset()),
             new Column(
                     "flushed_end_offset",
-                    "end of what is on disk (exclusive)",
+                    "Offset up to which the replica's log is flushed to disk (exclusive).",
                     s -> s.positions().flushedEndOffset()),
-            new Column("size_bytes", "bytes of the log", s -> s.positions().sizeBytes()),
-            new Column("leader_epoch", "leader epoch, 0 before the first", PartitionStatus::leaderEpoch),
-            new Column("leading", "1 if this node leads it", s -> s.state() == Role.LEADING ? 1 : 0));
+            new Column(
+                    "size_bytes",
+                    "Size of the replica's log.",
+                    s -> s.positions().sizeBytes()),
+            new Column(
+                    "leader_epoch",
+                    "Leader epoch of the partition; 0 before its first leader.",
+                    PartitionStatus::leaderEpoch),
+            new Column(
+                    "leading",
+                    "1 if this node is the partition's leader, otherwise 0.",
+                    s -> s.state() == Role.LEADING ? 1 : 0));
 
     private final PartitionTable table;
 
@@ -56,9 +65,13 @@ public final class PartitionMetrics implements MultiCollector {
 
     /** Adds what is counted over all replicas. */
     public void bindCounts(MeterRegistry registry) {
-        count(registry, "varve.partitions.hosted", "replicas on this node", s -> true);
-        count(registry, "varve.partitions.leading", "partitions led by this node", s -> s.state() == Role.LEADING);
-        count(registry, "varve.partitions.failed", "replicas that need a look", s -> !s.isHealthy());
+        count(registry, "varve.partitions.hosted", "Replicas hosted on this node.", s -> true);
+        count(registry, "varve.partitions.leading", "Partitions led by this node.", s -> s.state() == Role.LEADING);
+        count(
+                registry,
+                "varve.partitions.failed",
+                "Replicas on this node that have failed, resigned their leadership or report a problem.",
+                s -> !s.isHealthy());
     }
 
     @Override

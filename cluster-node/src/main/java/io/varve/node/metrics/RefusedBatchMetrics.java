@@ -65,7 +65,7 @@ public final class RefusedBatchMetrics implements RefusedBatches {
                 new Kind(path, reason),
                 kind -> new Tally(
                         Counter.builder("varve.batches.refused")
-                                .description("record batches from clients that were not appended")
+                                .description("Record batches from clients that were refused and not appended.")
                                 .tags("path", label(path), "reason", reason)
                                 .register(registry),
                         clockNanos.getAsLong()));

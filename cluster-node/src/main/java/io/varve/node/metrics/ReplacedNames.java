@@ -10,7 +10,7 @@ import java.util.Map;
 final class ReplacedNames implements MeterFilter {
 
     /** How the help of such a name begins. */
-    static final String DEPRECATED = "deprecated, read ";
+    static final String DEPRECATED = "deprecated, use ";
 
     private static final Map<String, String> INSTEAD = Map.of(
             "varve.disk.throttle.ms", "varve_disk_throttle_seconds",

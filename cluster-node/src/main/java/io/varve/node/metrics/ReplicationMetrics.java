@@ -56,34 +56,35 @@ public final class ReplicationMetrics implements MultiCollector {
         gauge(
                 registry,
                 "varve.controller.active",
-                "1 if this node is the active controller; the sum over all nodes is 1",
+                "1 if this node is the active controller, otherwise 0. The sum over all nodes should be 1.",
                 () -> controls.getAsBoolean() ? 1 : 0);
         gauge(
                 registry,
                 "varve.partitions.offline",
-                "partitions without a leader, told by the active controller",
+                "Offline partitions, which have no leader. Only the active controller reports them.",
                 () -> controls.getAsBoolean() ? count(p -> !p.hasLeader()) : 0);
         gauge(
                 registry,
                 "varve.partitions.under.replicated",
-                "partitions led by this node with fewer replicas in sync than replicas",
+                "Under-replicated partitions led by this node: at least one replica is not in the ISR.",
                 () -> count(p -> leads(p) && !p.outOfSync().isEmpty()));
         gauge(
                 registry,
                 "varve.partitions.under.min.isr",
-                "partitions led by this node with fewer replicas in sync than min.insync.replicas: acks=all waits",
+                "Partitions led by this node whose ISR is smaller than min.insync.replicas, so that writes with acks=all wait.",
                 () -> count(p -> leads(p) && p.isr().size() < p.effectiveMinIsr()));
         gauge(
                 registry,
                 "varve.partitions.data.loss",
-                "partitions with an unacknowledged data-loss notice, reported by the active controller",
+                "Partitions with an unacknowledged data-loss notice. Only the active controller reports them.",
                 () -> controls.getAsBoolean()
                         ? image.get().topics().all().stream()
                                 .mapToInt(topic -> topic.dataLoss().size())
                                 .sum()
                         : 0);
         FunctionCounter.builder("varve.unclean.elections", partitions, NodePartitions::uncleanElections)
-                .description("times that this node began to lead a partition of which acknowledged records may be lost")
+                .description(
+                        "Unclean leader elections that this node won; acknowledged records may have been lost in each.")
                 .register(registry);
     }
 
@@ -104,12 +105,15 @@ public final class ReplicationMetrics implements MultiCollector {
 
     @Override
     public MetricSnapshots collect() {
-        Rows replicas = new Rows("replicas", "replicas that the partition should have");
-        Rows inSync = new Rows("isr_size", "replicas in sync, the leader among them");
-        Rows minimum = new Rows("min_isr", "replicas in sync that acks=all needs");
-        Rows lag = new Rows("follower_lag", "records that the follower is known to lack of the leader's log");
-        Rows lagSeconds =
-                new Rows("follower_lag_seconds", "how long ago the follower had everything; 0 if it has it now");
+        Rows replicas = new Rows("replicas", "Number of replicas assigned to the partition.");
+        Rows inSync = new Rows("isr_size", "Number of in-sync replicas (ISR), including the leader.");
+        Rows minimum = new Rows("min_isr", "Number of in-sync replicas that acks=all requires.");
+        Rows lag = new Rows(
+                "follower_lag",
+                "Replication lag: the records in the leader's log that the follower has not confirmed.");
+        Rows lagSeconds = new Rows(
+                "follower_lag_seconds",
+                "Time since the follower was last caught up with the leader; 0 if it is caught up.");
         MetadataImage now = image.get();
         for (Seen seen : seen()) {
             Optional<PartitionImage> state = now.topics().find(seen.id());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * One class per component that owns the names, units and labels of its metrics. Components never see it: they offer listeners and numbers.
+ * The node's Prometheus metrics. One class per component defines the names, units and labels. Components do not depend on
+ * this package: they expose listeners and values, which it reads.
  */
 @NullMarked
 package io.varve.node.metrics;

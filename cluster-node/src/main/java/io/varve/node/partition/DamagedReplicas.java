@@ -65,7 +65,7 @@ public final class DamagedReplicas {
         if (report != null) {
             var unused = controller.apply(report).whenComplete((done, failure) -> {
                 if (failure != null) {
-                    LOG.warn("the controller did not hear of damaged replicas, it is told again: {}", report, failure);
+                    LOG.warn("could not report damaged replicas to the controller, retrying: {}", report, failure);
                 }
             });
         }

@@ -191,7 +191,7 @@ public final class MetadataFollower implements MetadataListener, AutoCloseable {
             work.run();
         } catch (RuntimeException | Error e) {
             over = true;
-            LOG.error("the metadata is followed no further, the node stops", e);
+            LOG.error("could not apply a metadata change, so the node is shutting down", e);
             onFatal.accept(e);
         }
     }
@@ -200,7 +200,7 @@ public final class MetadataFollower implements MetadataListener, AutoCloseable {
         watched = busy;
         if (busy) {
             if (loop.nowNanos() - busySinceNanos >= BUSY_NANOS) {
-                LOG.warn("the partition loops are busy: metadata index {} waits", last.index());
+                LOG.warn("metadata index {} is not applied yet because the partition loops are busy", last.index());
             }
             loop.schedule(BUSY_NANOS, this::watch);
         }

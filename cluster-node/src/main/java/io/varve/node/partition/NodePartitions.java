@@ -82,14 +82,14 @@ public final class NodePartitions implements AutoCloseable {
     public void close() throws InterruptedException {
         follower.close();
         CompletableFuture<?>[] closed = table.all().stream()
-                .map(hosted -> hosted.partition().close("the node shuts down"))
+                .map(hosted -> hosted.partition().close("the node is shutting down"))
                 .toArray(CompletableFuture<?>[]::new);
         try {
             CompletableFuture.allOf(closed).get(CLOSE_SECONDS, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
             LOG.warn("some partitions did not close within {} s", CLOSE_SECONDS);
         } catch (java.util.concurrent.ExecutionException e) {
-            LOG.warn("a partition did not close", e);
+            LOG.warn("could not close a partition", e);
         }
     }
 }

@@ -24,7 +24,7 @@ public final class Resignations implements PartitionEvents {
     private final Controller controller;
     private final BiConsumer<LogId, String> damaged;
 
-    /** Where resignations go. */
+    /** Submits resignations to the controller. */
     public interface Controller {
 
         /** Completes when the resignation is in the metadata, or was refused as out of date. */
@@ -47,7 +47,7 @@ public final class Resignations implements PartitionEvents {
             var unused = controller.resign(partition.id(), resignation).whenComplete((done, failure) -> {
                 if (failure != null) {
                     LOG.warn(
-                            "partition {} epoch {}: resigning failed",
+                            "partition {} epoch {}: could not resign the leadership",
                             partition.name(),
                             resignation.leaderEpoch(),
                             failure);

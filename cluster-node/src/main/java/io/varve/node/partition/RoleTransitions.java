@@ -157,7 +157,7 @@ final class RoleTransitions {
         try {
             directory.createAll(wanted);
         } catch (LogException e) {
-            LOG.debug("{} logs cannot be created together; each says why when it is opened", wanted.size(), e);
+            LOG.debug("could not create {} logs together; creating them one at a time", wanted.size(), e);
         }
     }
 
@@ -214,7 +214,7 @@ final class RoleTransitions {
             table.put(new HostedPartition(topic.get().name(), partition, log));
             return Optional.of(partition);
         } catch (LogException e) {
-            LOG.error("partition {}: its log cannot be created, trying again", name, e);
+            LOG.error("partition {}: could not create its log, retrying", name, e);
             unfinished.put(id, change);
             return Optional.empty();
         }
@@ -223,10 +223,14 @@ final class RoleTransitions {
     private CompletableFuture<Void> lead(Partition partition, PartitionImage state, NodeRegistry members) {
         return partition.onMetadata(ReplicaMetadata.state(state), members).handle((done, failure) -> {
             if (failure != null) {
-                LOG.warn("partition {} epoch {}: does not lead", partition.name(), state.leaderEpoch(), failure);
+                LOG.warn(
+                        "partition {} epoch {}: could not become the leader",
+                        partition.name(),
+                        state.leaderEpoch(),
+                        failure);
             } else {
                 LOG.info(
-                        "partition {} epoch {}: leads, high watermark {}",
+                        "partition {} epoch {}: became the leader with high watermark {}",
                         partition.name(),
                         state.leaderEpoch(),
                         partition.highWatermark());
@@ -246,7 +250,8 @@ final class RoleTransitions {
         var unused = partition
                 .epochs()
                 .thenAccept(chain -> LOG.error(
-                        "partition {} epoch {}: leads by an unclean recovery, nobody can say whether anything was acknowledged from offset {} on; if so, it is lost",
+                        "partition {} epoch {}: became the leader by an unclean leader election; any records that"
+                                + " were acknowledged from offset {} on are lost",
                         partition.name(),
                         state.leaderEpoch(),
                         chain.stream()
@@ -265,9 +270,9 @@ final class RoleTransitions {
     }
 
     private void setAside(ReplicaId replica) {
-        closing(replica, "the metadata does not know it", name -> () -> {
+        closing(replica, "it is not in the cluster metadata", name -> () -> {
             directory.setAside(logId(replica));
-            LOG.warn("log {}: the metadata does not know it; set aside, to be deleted in a day", name);
+            LOG.warn("log {} is not in the cluster metadata; it was set aside and will be deleted in a day", name);
         });
     }
 
@@ -281,12 +286,13 @@ final class RoleTransitions {
             try {
                 directory.startAfresh(logId(replica));
                 LOG.warn(
-                        "partition {}: damaged, begins anew and is copied from the leader; its old files are kept as logs/{}.*.damaged",
+                        "partition {}: the damaged replica was reset and will be copied from the leader; its old"
+                                + " files are kept as logs/{}.*.damaged",
                         name,
                         logId(replica));
                 damaged.started(replica);
             } catch (LogException e) {
-                LOG.error("partition {}: its damaged files cannot be set aside, trying again", name, e);
+                LOG.error("partition {}: could not set its damaged files aside, retrying", name, e);
                 damaged.notStarted(replica);
             }
         });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The life of this node's replicas: created, led, given up and removed as the metadata says. Depends on replication,
- * storage and the metadata image; knows no gRPC and no Raft.
+ * The life cycle of this node's replicas: they are created, become leaders or followers, and are deleted as the metadata
+ * changes. This package depends on replication, storage and the metadata image, but not on gRPC or Raft.
  */
 @NullMarked
 package io.varve.node.partition;

@@ -87,7 +87,7 @@ public final class GrpcPeerCalls implements PeerCalls {
 
             @Override
             public void onCompleted() {
-                onError(new IllegalStateException("it answered nothing"));
+                onError(new IllegalStateException("it ended the call without a response"));
             }
         });
         return response;

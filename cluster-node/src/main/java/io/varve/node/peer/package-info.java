@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * How nodes reach each other: the listener on the peer port, which every part adds its services to, and channels to
- * other nodes by their ids. Knows no service.
+ * Connections between nodes: the listener on the peer port, to which other components add their services, and the channels
+ * to other nodes by node id.
  */
 @NullMarked
 package io.varve.node.peer;

@@ -122,7 +122,7 @@ final class DialledStream extends ClientCall.Listener<ExchangeResponse> implemen
                 call.request(1);
             }
         } catch (FrameDamage e) {
-            events.onEnded(this, "what it says is damaged: " + e.getMessage());
+            events.onEnded(this, "it sent a corrupt frame: " + e.getMessage());
         }
     }
 

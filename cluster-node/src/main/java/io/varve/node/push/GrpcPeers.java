@@ -29,11 +29,11 @@ public final class GrpcPeers implements PeerTransport {
     private final MethodDescriptor<ExchangeFrame, ExchangeResponse> method;
     private volatile @Nullable Inbox inbox; // volatile: set once, read by every thread that carries calls
 
-    /** Where nodes are. */
+    /** Looks up the addresses of other nodes. */
     @FunctionalInterface
     public interface Addresses {
 
-        /** Of the node's peer port; empty while nobody knows. */
+        /** Returns the address of the node's peer port, or empty if it is not known yet. */
         Optional<HostPort> find(int nodeId);
     }
 

@@ -108,7 +108,7 @@ public final class InSyncRequests {
 
     private void answered(List<Proposal> proposals, List<PartitionResult> results, @Nullable Throwable failure) {
         if (failure != null) {
-            LOG.info("{} proposals of in-sync sets are not answered: {}", proposals.size(), failure.toString());
+            LOG.info("the controller did not answer {} proposed ISR changes: {}", proposals.size(), failure.toString());
         }
         for (int i = 0; i < proposals.size(); i++) {
             Proposal proposal = proposals.get(i);

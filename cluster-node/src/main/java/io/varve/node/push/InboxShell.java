@@ -67,7 +67,7 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
         long id = lastId.incrementAndGet();
         loop.post(() -> {
             if (stopped) {
-                stream.end("this node takes no replication any more");
+                stream.end("this node no longer accepts replication streams");
             } else {
                 streams.put(id, stream);
                 inbox.opened(id, loop.nowNanos());
@@ -88,10 +88,10 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
                 inbox.onFrame(id, frame, loop.nowNanos());
                 stream.taken();
             } catch (RuntimeException broken) { // whatever it was, it belongs to this stream
-                LOG.error("inbound stream {}: a frame could not be taken", id, broken);
+                LOG.error("inbound stream {}: could not process a frame", id, broken);
                 inbox.closed(id);
                 streams.remove(id);
-                stream.end("a frame could not be taken");
+                stream.end("could not process a frame");
             }
         });
     }
@@ -102,7 +102,7 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
             PeerTransport.Inbound stream = streams.remove(id);
             if (stream != null) {
                 inbox.closed(id);
-                stream.end("it is gone");
+                stream.end("the stream was closed");
             }
         });
     }

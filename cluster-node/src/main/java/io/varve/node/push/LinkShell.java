@@ -144,9 +144,9 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     private void failed(Throwable cause) {
         streams.values().stream().findFirst().ifPresent(any -> {
             try {
-                link.streamDown(any.kind(), any.id(), "an event failed: " + cause, loop.nowNanos());
+                link.streamDown(any.kind(), any.id(), "an event handler failed: " + cause, loop.nowNanos());
             } catch (RuntimeException e) {
-                LOG.error("the link to node {} cannot be ended", peer, e);
+                LOG.error("could not close the replication link to node {}", peer, e);
             }
         });
     }
@@ -244,14 +244,14 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     @Override
     public void linkUp() {
         lastFailure = "";
-        LOG.info("the link to node {} is up", peer);
+        LOG.info("the replication link to node {} is up", peer);
         deliveries.flush();
         world.loops().linkUp(peer);
     }
 
     @Override
     public void linkDown(String why) {
-        LOG.warn("the link to node {} is down: {}", peer, why);
+        LOG.warn("the replication link to node {} is down: {}", peer, why);
         loop.schedule(settings.tickNanos(), () -> link.tick(loop.nowNanos())); // the next one may be far
         deliveries.flush();
         world.loops().linkDown(peer);

@@ -146,7 +146,7 @@ public final class NetworkLoop implements Loop {
         try {
             event.run();
         } catch (Throwable t) {
-            LOG.error("{}: an event failed", name, t);
+            LOG.error("{}: an event handler failed", name, t);
             onFailure.accept(t);
         }
     }
@@ -165,7 +165,7 @@ public final class NetworkLoop implements Loop {
     public void assertCurrent() {
         if (!loop.inEventLoop() && !loop.isShuttingDown()) {
             throw new IllegalStateException(
-                    "thread " + Thread.currentThread().getName() + " touches what belongs to " + name);
+                    "thread " + Thread.currentThread().getName() + " accessed state that is confined to " + name);
         }
     }
 

@@ -5,39 +5,40 @@ import io.varve.loop.Loop;
 import io.varve.replication.link.PeerFrame;
 import io.varve.replication.protocol.PeerStream;
 
-/** Carries streams between nodes: gRPC, or a simulated network. <i>Thread-safe.</i> */
+/** Carries the replication streams between nodes, over gRPC or a simulated network. <i>Thread-safe.</i> */
 public interface PeerTransport extends Loop.Factory {
 
     /**
-     * Begins one attempt at one stream to another node, on a connection of its own.
+     * Opens one stream to another node, on its own connection. It does not retry: a failure is reported to {@code events}.
      *
-     * @param loop that {@link #open} gave; everything that follows happens there
+     * @param loop a loop that {@link #open} returned; all events of the stream run on it
      */
     Dialled dial(Loop loop, int node, PeerStream kind, long streamId, Events events);
 
-    /** Whoever takes what others dial, from now on. */
+    /** Passes the streams that other nodes open to this inbox from now on. */
     void serve(Inbox inbox);
 
-    /** A stream that was dialled here. <i>Confined to its loop.</i> */
+    /** A stream that this node opened. <i>Confined to its loop.</i> */
     interface Dialled {
 
         PeerStream kind();
 
         long id();
 
+        /** Returns whether the stream accepts more frames without buffering them. */
         boolean isReady();
 
-        /** Takes over the frame. */
+        /** Sends the frame. The stream takes ownership of it and releases it, even if sending fails. */
         void write(PeerFrame frame);
 
-        /** No event comes after this that anybody listens to. Idempotent. */
+        /** Closes the stream; later events must be ignored. Idempotent. */
         void end();
     }
 
-    /** Hears what becomes of it, on its loop; never from inside of a call to the stream. */
+    /** Receives the events of a {@link Dialled} stream on its loop, never from within a call to the stream. */
     interface Events {
 
-        /** It takes bytes. The first time: it is connected. */
+        /** The stream accepts frames. The first call means that it is connected. */
         void onReady(Dialled stream);
 
         void onFrame(Dialled stream, PeerFrame frame);
@@ -45,10 +46,10 @@ public interface PeerTransport extends Loop.Factory {
         void onEnded(Dialled stream, String why);
     }
 
-    /** A stream that another node has dialled. <i>Confined to the inbox's loop.</i> */
+    /** A stream that another node opened. <i>Confined to the inbox's loop.</i> */
     interface Inbound {
 
-        /** The frame that came was taken: another one may come. */
+        /** Signals that the last frame was processed, so that the transport may deliver another. */
         void taken();
 
         void write(PeerFrame frame);
@@ -56,10 +57,10 @@ public interface PeerTransport extends Loop.Factory {
         void end(String why);
     }
 
-    /** Takes what others dial. <i>Thread-safe.</i> */
+    /** Receives the streams that other nodes open, and their frames. <i>Thread-safe.</i> */
     interface Inbox {
 
-        /** Returns what to call it by. */
+        /** Returns the id that identifies the stream in later calls. */
         long opened(Inbound stream);
 
         void arrived(long id, PeerFrame frame);

@@ -22,13 +22,13 @@ public record PushWorld(LoopGroup loops, Replicas replicas, Metadata metadata) {
         Partition find(LogId id);
     }
 
-    /** How far this node is with the metadata. */
+    /** This node's progress through the metadata log. */
     public interface Metadata {
 
         /** The index that every replica of this node has applied. */
         long appliedIndex();
 
-        /** Somebody acts on metadata of this index, or of a newer one, that has not arrived here (P2). Does not block. */
+        /** Asks for the metadata up to this index, which another node already acts on (P2). Does not block. */
         void wanted(long index);
     }
 }

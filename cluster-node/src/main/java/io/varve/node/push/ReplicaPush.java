@@ -159,13 +159,13 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
         List<CompletableFuture<Void>> ended = new ArrayList<>();
         synchronized (this) {
             closed = true;
-            ended.add(inbox.stop("the node shuts down"));
-            links.values().forEach(link -> ended.add(link.stop("the node shuts down")));
+            ended.add(inbox.stop("the node is shutting down"));
+            links.values().forEach(link -> ended.add(link.stop("the node is shutting down")));
         }
         try {
             CompletableFuture.allOf(ended.toArray(CompletableFuture<?>[]::new)).get(CLOSE_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            LOG.warn("the links to other nodes did not end within {} s", CLOSE_SECONDS, e);
+            LOG.warn("the replication links to other nodes did not close within {} s", CLOSE_SECONDS, e);
         }
     }
 }

@@ -45,7 +45,7 @@ final class RequestFrames {
         } else if (frame instanceof PeerFrame.Hello hello) {
             head.setHello(hello(hello));
         } else {
-            throw new IllegalArgumentException("no leader says " + frame);
+            throw new IllegalArgumentException("a leader cannot send " + frame);
         }
         return new ExchangeFrame(head.build(), batches);
     }
@@ -152,7 +152,7 @@ final class RequestFrames {
             List<Commit> commits = new ArrayList<>(head.getPulse().getCommitsCount());
             for (FollowerMessage commit : head.getPulse().getCommitsList()) {
                 if (!(message(commit, batches) instanceof Commit known)) {
-                    throw new FrameDamage("a pulse with a " + commit.getBodyCase());
+                    throw new FrameDamage("a link heartbeat contains an unexpected " + commit.getBodyCase());
                 }
                 commits.add(known);
             }
@@ -160,13 +160,13 @@ final class RequestFrames {
         } else if (head.hasHello()) {
             return hello(head.getHello());
         }
-        throw new FrameDamage("a frame without anything in it");
+        throw new FrameDamage("the frame is empty");
     }
 
     private static PeerFrame hello(io.varve.proto.internal.v1.Hello hello) throws FrameDamage {
         int kind = hello.getKindValue() - 1;
         if (kind < 0 || kind >= PeerStream.values().length) {
-            throw new FrameDamage("a stream of kind " + hello.getKindValue());
+            throw new FrameDamage("unknown stream kind " + hello.getKindValue());
         }
         return new PeerFrame.Hello(
                 Uuids.fromBytes(hello.getClusterId()),
@@ -218,7 +218,7 @@ final class RequestFrames {
                         session,
                         from.getProducerStates().getPart(),
                         from.getProducerStates().getContent().asReadOnlyByteBuffer());
-            case BODY_NOT_SET -> throw new FrameDamage("a message without a body");
+            case BODY_NOT_SET -> throw new FrameDamage("a message has no body");
         };
     }
 
@@ -229,7 +229,7 @@ final class RequestFrames {
         List<Chunk> chunks = batches.take(from.getBatchCount(), checksum);
         if (checksum.value() != from.getHeadersCrc32C()) { // P12
             throw new FrameDamage("the headers of an append at " + from.getBaseOffset() + " to " + partition
-                    + " have the checksum " + Integer.toHexString(checksum.value()) + ", sent was "
+                    + " have the checksum " + Integer.toHexString(checksum.value()) + ", but the sender computed "
                     + Integer.toHexString(from.getHeadersCrc32C()));
         }
         return new Append(
@@ -260,13 +260,13 @@ final class RequestFrames {
 
         List<Chunk> take(int count, HeadersChecksum checksum) throws FrameDamage {
             if (count < 0 || count > left()) {
-                throw new FrameDamage("an append of " + count + " batches where " + left() + " are left");
+                throw new FrameDamage("an append claims " + count + " batches, but only " + left() + " are left");
             }
             int first = chunks.size();
             for (int i = 0; i < count; i++) {
                 ByteBuf batch = batches.get(next);
                 if (batch.readableBytes() < BatchHeader.SIZE_BYTES) {
-                    throw new FrameDamage("a batch of " + batch.readableBytes() + " bytes");
+                    throw new FrameDamage("a batch of " + batch.readableBytes() + " bytes is shorter than its header");
                 }
                 checksum.add(batch);
                 next++; // from here on it is the chunk's

@@ -42,7 +42,7 @@ final class ResponseFrames {
                     .setIncarnation(Uuids.toBytes(answer.incarnation()))
                     .setVersion(answer.version()));
         } else {
-            throw new IllegalArgumentException("no follower says " + frame);
+            throw new IllegalArgumentException("a follower cannot send " + frame);
         }
         return response.build();
     }
@@ -101,7 +101,7 @@ final class ResponseFrames {
         } catch (IllegalArgumentException e) { // an id of another length, a negative partition
             throw new FrameDamage(String.valueOf(e.getMessage()));
         }
-        throw new FrameDamage("a frame without anything in it");
+        throw new FrameDamage("the frame is empty");
     }
 
     private static PeerFrame hello(io.varve.proto.internal.v1.HelloAnswer answer) throws FrameDamage {
@@ -152,7 +152,7 @@ final class ResponseFrames {
                                 from.getNack().getLogEndOffset(),
                                 from.getNack().getLastEpoch()),
                         from.getNack().getDetail());
-            case BODY_NOT_SET -> throw new FrameDamage("an answer without a body");
+            case BODY_NOT_SET -> throw new FrameDamage("a response has no body");
         };
     }
 
@@ -167,7 +167,7 @@ final class ResponseFrames {
     /** The enums on the wire have one value more, the unspecified, in front. */
     private static <E> E known(E[] values, int number) throws FrameDamage {
         if (number < 1 || number > values.length) {
-            throw new FrameDamage("the number " + number + " means nothing to this version");
+            throw new FrameDamage("the enum value " + number + " is unknown to this release");
         }
         return values[number - 1];
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Push replication between nodes: gRPC streams that carry the links ({@code PeerLink}, {@code PeerInbox}) and their
- * frames. Each link, and the inbox, has its turns on one network loop; replicas have theirs on partition loops; between
- * them go lists, one for each turn.
+ * Push replication between nodes: the gRPC streams that carry the links ({@code PeerLink}, {@code PeerInbox}), and the
+ * encoding of their frames. Each link, and the inbox, runs on one network loop, and replicas run on partition loops. They
+ * hand each other messages in lists, one list per loop iteration.
  */
 @NullMarked
 package io.varve.node.push;

@@ -65,7 +65,8 @@ public final class LeaderWatch implements Runnable {
             health.warn(
                     component,
                     "QUORUM_UNAVAILABLE",
-                    "the metadata quorum has had no leader for %d s; %d of its voters %s must run and reach each other"
+                    ("the metadata quorum has had no leader for %d s; %d of its voters %s must be running and able"
+                                    + " to reach each other")
                             .formatted(
                                     seconds,
                                     VoterSet.majority(voters.get().size()),

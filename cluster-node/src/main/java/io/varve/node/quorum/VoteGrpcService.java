@@ -33,11 +33,11 @@ public final class VoteGrpcService extends VoteServiceGrpc.VoteServiceImplBase {
     private final Executor turns;
     private final VoterChanges changes;
 
-    /** Has this node vote. */
+    /** Makes this node a voter. */
     @FunctionalInterface
     public interface Grant {
 
-        /** Returns as whom it votes, or will when it is added. */
+        /** Starts this node's voter if necessary, and returns the entry with which it is, or will be, in the voter set. */
         VoterSet.Voter give(VoterSet voters) throws Exception;
     }
 
@@ -80,8 +80,8 @@ public final class VoteGrpcService extends VoteServiceGrpc.VoteServiceImplBase {
     public void grantVote(GrantVoteRequest request, StreamObserver<GrantVoteResponse> observer) {
         if (!request.getClusterId().equals(clusterId)) {
             observer.onError(Status.FAILED_PRECONDITION
-                    .withDescription(
-                            "the node is of cluster %s, not of %s".formatted(clusterId, request.getClusterId()))
+                    .withDescription("the node belongs to cluster %s, not to cluster %s"
+                            .formatted(clusterId, request.getClusterId()))
                     .asRuntimeException());
             return;
         }
@@ -94,7 +94,7 @@ public final class VoteGrpcService extends VoteServiceGrpc.VoteServiceImplBase {
                             .build());
                     observer.onCompleted();
                 } catch (Exception e) {
-                    LOG.warn("this node did not get a vote in the metadata quorum", e);
+                    LOG.warn("this node could not become a voter of the metadata quorum", e);
                     observer.onError(failed(e));
                 }
             });

@@ -127,8 +127,8 @@ public final class VoterChanges {
             } else if (!now.wish.isSame(wish)) {
                 return CompletableFuture.failedFuture(failed(
                         ErrorReason.ERROR_REASON_VOTER_CHANGE_IN_PROGRESS,
-                        "another change of who votes in the metadata quorum is under way: " + now.wish,
-                        "wait until it is done; varve quorum status shows who votes"));
+                        "another change of the metadata quorum's voters is in progress: " + now.wish,
+                        "wait until it finishes; varve quorum status shows the current voters"));
             }
         }
         return now.soon();
@@ -153,7 +153,7 @@ public final class VoterChanges {
         Running(Wish wish, MetadataQuorum quorum) {
             this.wish = wish;
             this.quorum = quorum;
-            this.waitsFor = "the leader of the metadata quorum looks who votes";
+            this.waitsFor = "the leader of the metadata quorum is checking the current voters";
         }
 
         CompletableFuture<ChangeVotersResponse> soon() {
@@ -189,7 +189,7 @@ public final class VoterChanges {
                 answer.completeExceptionally(
                         failed(ErrorReason.ERROR_REASON_NOT_CONTROLLER, "node " + self + " is shutting down", ""));
             } catch (RuntimeException e) {
-                LOG.error("changing who votes in the metadata quorum failed", e);
+                LOG.error("could not change the voters of the metadata quorum", e);
                 answer.completeExceptionally(e);
             }
         }
@@ -207,16 +207,17 @@ public final class VoterChanges {
                 refuse(Optional.of(refused.why()));
             } else if (next instanceof HandOver handOver) {
                 int to = handOver.to().nodeId();
-                waitsFor = "node " + to + " is to lead the metadata quorum, as node " + self + " is to lose its vote";
+                waitsFor = "node " + self + " is transferring the quorum's leadership to node " + to
+                        + " before it is removed as a voter";
                 await(quorum.handOver(handOver.to().name()), STEP_SECONDS);
                 throw failed(
                         ErrorReason.ERROR_REASON_NOT_CONTROLLER, "node " + to + " leads the metadata quorum now", "");
             } else if (next instanceof Change change) {
                 waitsFor = newcomer.filter(voter -> !now.contains(voter.name()))
-                        .map(voter ->
-                                "node " + voter.nodeId() + " has to catch up with the metadata log before it votes")
-                        .orElse("a majority has to confirm that " + wish);
-                LOG.info("{}: {} instead of {}", wish, names(change.to()), names(now.voters()));
+                        .map(voter -> "node " + voter.nodeId()
+                                + " must catch up with the metadata log before it becomes a voter")
+                        .orElse("waiting for a majority to commit the change: " + wish);
+                LOG.info("{}: changing the voters to {} from {}", wish, names(change.to()), names(now.voters()));
                 awaitWithEntries(quorum.changeVoters(
                         now, change.to().stream().map(this::complete).toList()));
                 while (quorum.voters().index() <= now.index() && quorum.leader().self()) {
@@ -252,13 +253,13 @@ public final class VoterChanges {
             if (node == self) {
                 return now.on(self).orElseThrow();
             }
-            waitsFor = "node " + node + " gets ready to vote";
+            waitsFor = "node " + node + " is preparing to become a voter";
             Optional<ManagedChannel> channel = channels.channel(node, Use.CALLS);
             if (channel.isEmpty()) {
                 throw failed(
                         ErrorReason.ERROR_REASON_BROKER_ID_NOT_REGISTERED,
-                        "nobody knows the address of node " + node + ": it never took part in this cluster",
-                        "start it first; varve broker list shows it then");
+                        "the address of node " + node + " is unknown because it has never registered with this cluster",
+                        "start the node, and wait until varve broker list shows it");
             }
             awaitReconnection(channel.get());
             Voter voter;
@@ -276,16 +277,16 @@ public final class VoterChanges {
                         refused ? ErrorReason.ERROR_REASON_INVALID_REQUEST : ErrorReason.ERROR_REASON_VOTER_UNREACHABLE,
                         refused
                                 ? String.valueOf(e.getStatus().getDescription())
-                                : "node " + node + " cannot be reached, so it cannot get a vote: "
+                                : "node " + node + " cannot be reached, so it cannot become a voter: "
                                         + CallFailure.text(e),
-                        refused ? "" : "start it first, with an empty disk if it lost its own");
+                        refused ? "" : "start the node first, with an empty disk if it lost its disk");
             }
             if (NodeDialler.connect(HostPort.parse(voter.raft())) != DialResult.ANSWERED) {
                 throw failed(
                         ErrorReason.ERROR_REASON_VOTER_UNREACHABLE,
                         "node " + node + " cannot be reached at " + voter.raft()
                                 + ", where it listens for other voters",
-                        "see to its raft.bind, and to what is between the two nodes");
+                        "check its raft.bind, and any firewall between the two nodes");
             }
             return voter;
         }
@@ -325,8 +326,8 @@ public final class VoterChanges {
             } catch (TimeoutException e) {
                 throw failed(
                         ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
-                        "the metadata quorum did not decide within " + STEP_SECONDS + " s who votes",
-                        "varve quorum status shows who does; then ask again");
+                        "the metadata quorum did not commit the voter change within " + STEP_SECONDS + " s",
+                        "check the current voters with varve quorum status, then try again");
             } catch (ExecutionException e) {
                 if (e.getCause() instanceof MetadataRejection rejection) {
                     throw failed(rejection.error(), rejection.outcome());

@@ -96,7 +96,7 @@ public final class VoterRecovery {
             while (!stopWanted.getAsBoolean() && !asking.isNeeded()) {
                 for (int other : others) {
                     if (voters.execute(other, QUESTION).get() instanceof VoterAnswer.Given<ApplyReply> given) {
-                        LOG.info("node {} and others confirmed entry {}", other, given.value());
+                        LOG.info("node {} committed an entry without this voter: {}", other, given.value());
                         return Optional.of(given.value());
                     }
                 }
@@ -104,7 +104,7 @@ public final class VoterRecovery {
             }
             return Optional.empty();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("an answer is a value, never a failure", e);
+            throw new IllegalStateException("a voter's response future failed unexpectedly", e);
         }
     }
 }

@@ -194,10 +194,11 @@ public final class VoterStart {
                         Kind.DISK_LOST,
                         "node %d was a voter of the metadata quorum with another disk (%s), and must not vote with this empty one"
                                 .formatted(directory.format().identity().nodeId(), answer.getMessage()),
-                        "bring the old disk back, or give this node another vote: varve quorum replace "
+                        "restore the old disk, or replace the voter with varve quorum replace "
                                 + directory.format().identity().nodeId());
             case VERDICT_NO_VOTE ->
-                throw new RaftStartException(Kind.NO_VOTE, answer.getMessage(), "it follows without a vote");
+                throw new RaftStartException(
+                        Kind.NO_VOTE, answer.getMessage(), "to make it a voter again, use varve quorum add");
             case VERDICT_OTHER_CLUSTER ->
                 throw foreign(
                         "this node was formatted for cluster "

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What nodes settle among themselves about the metadata quorum: who may vote, who does, and who is to. Knows gRPC. */
+/** Membership of the metadata quorum: the checks before a voter starts, the known voter set, and changes to it, over gRPC. */
 @NullMarked
 package io.varve.node.quorum;
 

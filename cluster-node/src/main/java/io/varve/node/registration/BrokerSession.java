@@ -51,7 +51,7 @@ public final class BrokerSession implements AutoCloseable {
     /** How soon a node notices that there is a controller to register with: it delays the node's start. */
     private static final long LOOK_FOR_CONTROLLER_NANOS = 5_000_000;
 
-    private static final String SIGNS_OF_LIFE = "showing signs of life";
+    private static final String SIGNS_OF_LIFE = "sending heartbeats";
     private static final int MAX_LOOKS = 40;
 
     private final TaskWatch watch;
@@ -69,19 +69,19 @@ public final class BrokerSession implements AutoCloseable {
     private final Loop loop;
     private volatile boolean closed; // volatile: any thread closes
 
-    /** The node whose life it is. Called on the session's loop: do not block. */
+    /** The node that the session registers. Its methods are called on the session's loop and must not block. */
     public interface Owner {
 
-        /** The metadata here should soon be at this index. */
+        /** Asks the node to fetch the metadata up to this index soon. */
         void metadataWanted(long index);
 
-        /** Whether this node has heard nothing from the controller for most of a session. */
+        /** Called with true when no controller has accepted a heartbeat for most of the session timeout, and with false when one does again. */
         void isolated(boolean isolated);
 
-        /** Whether the node should get no more than it has. */
+        /** Returns whether the controller should avoid moving more replicas to this node. */
         boolean isDiskNearlyFull();
 
-        /** This process must end. Called once. */
+        /** Called at most once, when the process must shut down. */
         void mustStop(MetadataError why);
     }
 
@@ -192,14 +192,14 @@ public final class BrokerSession implements AutoCloseable {
             owner.metadataWanted(want.index());
         } else if (action instanceof Unfenced) {
             unfenced.complete(null);
-            LOG.info("node {} takes part", registration.nodeId());
+            LOG.info("node {} is unfenced and can lead partitions", registration.nodeId());
         } else if (action instanceof Fenced) {
-            LOG.warn("node {} is fenced: the controller missed its signs of life", registration.nodeId());
+            LOG.warn("node {} is fenced: the controller missed its heartbeats", registration.nodeId());
         } else if (action instanceof Isolated) {
-            LOG.warn("node {} hears nothing from the controller", registration.nodeId());
+            LOG.warn("node {} has lost contact with the controller", registration.nodeId());
             owner.isolated(true);
         } else if (action instanceof Connected) {
-            LOG.info("node {} hears the controller again", registration.nodeId());
+            LOG.info("node {} has regained contact with the controller", registration.nodeId());
             owner.isolated(false);
         } else if (action instanceof FlushAndMark || action instanceof Exit) {
             relieved.complete(null); // whoever asked flushes and marks
@@ -234,7 +234,7 @@ public final class BrokerSession implements AutoCloseable {
             }
             MetadataError error = result.rejection()
                     .orElse(MetadataError.of(ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR, "no registration"));
-            LOG.warn("node {}: its registration was refused: {}", registration.nodeId(), error);
+            LOG.warn("node {}: the controller refused its registration: {}", registration.nodeId(), error);
             post(core -> core.onRefused(request, error, loop.nowNanos()));
         } else if (answer instanceof VoterAnswer.Refused<ApplyReply> refused) {
             post(core -> core.onRefused(request, refused.rejection().error(), refused.hint(), loop.nowNanos()));
@@ -259,12 +259,12 @@ public final class BrokerSession implements AutoCloseable {
         } catch (IOException e) {
             Stop stop = new Stop(MetadataError.of(
                     ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR,
-                    "broker epoch %d cannot be stored: %s".formatted(brokerEpoch, e.getMessage())));
+                    "could not store node epoch %d: %s".formatted(brokerEpoch, e.getMessage())));
             perform(stop);
             return;
         }
         LOG.info(
-                "node {} is registered with broker epoch {}, the one before was {}",
+                "node {} is registered with node epoch {}; its previous epoch was {}",
                 registration.nodeId(),
                 brokerEpoch,
                 registration.previousBrokerEpoch());

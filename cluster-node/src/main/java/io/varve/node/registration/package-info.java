@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * This node as a member of the cluster: its registration, its signs of life, and what it fetches from the controller.
+ * This node's membership of the cluster: its registration and heartbeats, its node epoch on disk, and the blocks of producer
+ * ids that it gets from the controller.
  */
 @NullMarked
 package io.varve.node.registration;

@@ -35,7 +35,8 @@ public final class CodecCheck implements Runnable {
                 .toList();
         if (!missing.isEmpty()) {
             String names = missing.stream().map(e -> e.codec().lowerCaseName()).collect(Collectors.joining(" and "));
-            String message = "topics with %s batches are not compacted here, nor can this node read their records: %s"
+            String message = ("this node cannot decompress %s batches, so it can neither compact them nor read their"
+                            + " individual records: %s")
                     .formatted(names, missing.get(0).getMessage());
             LOG.error("{}", message);
             health.warn(COMPONENT, REASON, message);

@@ -68,7 +68,7 @@ public final class Compactor {
                 String name = hosted.partition().name();
                 if (e instanceof LogException storage
                         && (storage.kind() == Kind.OUT_OF_RANGE || storage.kind() == Kind.CLOSED)) {
-                    LOG.info("partition {}: compaction begins again later: {}", name, e.getMessage());
+                    LOG.info("partition {}: compaction was interrupted and will be retried: {}", name, e.getMessage());
                 } else {
                     failed.add(name);
                     first = first == null ? e : first;
@@ -86,7 +86,7 @@ public final class Compactor {
 
         CompactionFailure(List<String> partitions, Throwable first) {
             super(
-                    "%d partitions could not be compacted, %s is the first: %s"
+                    "%d partitions could not be compacted; the first failure was in %s: %s"
                             .formatted(
                                     partitions.size(),
                                     partitions.get(0),
@@ -118,7 +118,7 @@ public final class Compactor {
 
     private static void tell(HostedPartition hosted, CompactionReport report) {
         LOG.info(
-                "partition {}: compacted below offset {}: {} records went, {} bytes became {}{}",
+                "partition {}: compacted below offset {}: removed {} records, from {} bytes to {} bytes{}",
                 hosted.partition().name(),
                 report.compactedTo(),
                 report.records().removed(),
@@ -126,11 +126,13 @@ public final class Compactor {
                 report.sizeBytesAfter(),
                 report.complete()
                         ? ""
-                        : "; compaction.key.map.bytes is enough for " + report.keys() + " keys, the rest is next");
+                        : "; compaction.key.map.bytes has room for " + report.keys()
+                                + " keys, so another pass follows");
         if (report.records().withoutKey() > 0) {
             LOG.warn(
-                    "partition {}: {} records below offset {} have no key, and compaction never removes them; varve topic trim"
-                            + " does, and cleanup.policy=compact,delete after retention.ms",
+                    "partition {}: {} records below offset {} have no key, so compaction never removes them;"
+                            + " delete them with varve topic trim, or set cleanup.policy=compact,delete to expire them"
+                            + " after retention.ms",
                     hosted.partition().name(),
                     report.records().withoutKey(),
                     report.compactedTo());

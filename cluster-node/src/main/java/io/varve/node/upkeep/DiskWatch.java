@@ -123,13 +123,15 @@ public final class DiskWatch implements AppendGate {
             case SOFT -> {
                 warn(next, message);
                 LOG.warn(
-                        "{}: producers are slowed down, below {} appends are refused", message, config.hardFreeBytes());
+                        "{}: producers are throttled, and appends will be refused below {} bytes",
+                        message,
+                        config.hardFreeBytes());
             }
             case FULL -> {
                 warn(next, message);
-                LOG.warn("{}: appends are refused until there is more", message);
+                LOG.warn("{}: appends are refused until space is freed", message);
             }
-            case OFFLINE -> throw new IllegalStateException("free space takes no directory offline");
+            case OFFLINE -> throw new IllegalStateException("a change in free space cannot take a directory offline");
         }
         if (next == State.FULL) {
             onFull.accept(Optional.of(message));
@@ -140,11 +142,11 @@ public final class DiskWatch implements AppendGate {
 
     /** A write or a flush failed: only a new start finds out what the disk holds (P36). */
     public synchronized void failed(LogException cause) {
-        String message = "%s failed and is not used any more: %s".formatted(subject, cause.getMessage());
+        String message = "%s failed and is offline: %s".formatted(subject, cause.getMessage());
         now = new Look(State.OFFLINE, now.freeBytes, message);
         health.clear(COMPONENT);
         health.reportFatal(COMPONENT, "KAFKA_STORAGE_ERROR", message);
-        LOG.error("{}; its leaders move, see to the disk and start the node again", message);
+        LOG.error("{}; its partition leaderships move to other nodes; repair the disk, then restart the node", message);
     }
 
     private void warn(State state, String message) {

@@ -47,7 +47,7 @@ public final class NodeRetentionClock {
                 return content.get().getLong();
             }
         } catch (IOException e) {
-            LOG.warn("{} cannot be read: the wall clock is believed once", file, e);
+            LOG.warn("could not read {}, so the retention clock is reset to the wall clock", file, e);
         }
         return RetentionClock.UNKNOWN;
     }
@@ -67,8 +67,8 @@ public final class NodeRetentionClock {
         boolean late = wall - now > WORTH_A_WARNING.toMillis();
         if (late && !warned) {
             LOG.warn(
-                    "the wall clock is {} ahead of what this node has counted, or the node was down for so long: retention "
-                            + "goes by {} and makes up for it at double speed",
+                    "the wall clock is {} ahead of the retention clock, because it jumped or the node was down;"
+                            + " retention uses the time {} and catches up at double speed",
                     Duration.ofMillis(wall - now),
                     java.time.Instant.ofEpochMilli(now));
         }
@@ -83,7 +83,7 @@ public final class NodeRetentionClock {
                     MAGIC,
                     ByteBuffer.allocate(Long.BYTES).putLong(millis).flip());
         } catch (IOException e) { // the next pass keeps it; until then a restart makes up for more
-            LOG.warn("{} cannot be written: {}", file, e.toString());
+            LOG.warn("could not write {}: {}", file, e.toString());
         }
     }
 }

@@ -122,7 +122,7 @@ public final class Scrubber {
         underWay = false;
         passes.increment();
         LOG.info(
-                "scrubbing: {} MiB read in {} s, {} logs damaged; again in {} s",
+                "scrubbing: read {} MiB in {} s and found {} damaged logs; the next pass starts in {} s",
                 (bytes.sum() - bytesBefore) >> 20,
                 TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - passBegan),
                 damaged.sum() - damagedBefore,

@@ -29,7 +29,10 @@ public final class TaskHealth implements TaskWatch {
         if (failure != null) {
             failing.add(task);
             failures.increment();
-            health.warn("task " + task, REASON, "%s fails and is tried again: %s".formatted(task, sentence(failure)));
+            health.warn(
+                    "task " + task,
+                    REASON,
+                    "the periodic task '%s' failed and will be retried: %s".formatted(task, sentence(failure)));
         } else if (failing.remove(task)) {
             health.clear("task " + task);
         }

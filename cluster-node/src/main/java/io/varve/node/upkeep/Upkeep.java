@@ -42,7 +42,7 @@ public final class Upkeep {
         timer.every("retention", intervals.retentionCheck(), whileOnline(this::maintain));
         timer.every("timed flush", intervals.flush(), whileOnline(this::flush));
         timer.every("checkpoint", intervals.checkpoint(), whileOnline(directory::checkpoint));
-        timer.every("deleting strays", STRAY_CHECK, whileOnline(this::deleteStrays));
+        timer.every("deleting stray logs", STRAY_CHECK, whileOnline(this::deleteStrays));
     }
 
     /** Measures free space now. */
@@ -84,12 +84,13 @@ public final class Upkeep {
     private void deleteStrays() throws LogException {
         int deleted = directory.deleteStrays(STRAY_AGE);
         if (deleted > 0) {
-            LOG.info("deleted {} logs that were set aside a day ago", deleted);
+            LOG.info("deleted {} stray logs that were set aside more than a day ago", deleted);
         }
         int damaged = directory.deleteDamaged(DAMAGED_AGE, DAMAGED_LOGS_MAX);
         if (damaged > 0) {
             LOG.info(
-                    "deleted {} damaged logs that were set aside: older than {} days, or beyond the newest {}",
+                    "deleted {} damaged logs that were set aside, because they were older than {} days or not"
+                            + " among the newest {}",
                     damaged,
                     DAMAGED_AGE.toDays(),
                     DAMAGED_LOGS_MAX);

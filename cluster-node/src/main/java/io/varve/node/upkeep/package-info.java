@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What has to be done from time to time: retention, flushes, checkpoints, a look at the disk.
+ * The node's periodic background tasks: retention, compaction, timed flushes, checkpoints, scrubbing and the disk space check.
  */
 @NullMarked
 package io.varve.node.upkeep;

@@ -21,6 +21,7 @@ class MemoryCheckTest {
     void shouldComplainOnlyOfWhatDoesNotFit() {
         assertThat(MemoryCheck.complaint(256 * MIB, 256 * MIB, 768 * MIB)).isEmpty();
         assertThat(MemoryCheck.complaint(512 * MIB, 256 * MIB, 768 * MIB))
-                .hasValueSatisfying(said -> assertThat(said).contains("512 MiB of heap", "the 768 MiB here"));
+                .hasValueSatisfying(
+                        said -> assertThat(said).contains("512 MiB of heap", "the 768 MiB of this machine"));
     }
 }

@@ -108,7 +108,7 @@ class ConfigReaderTest {
         assertThat(problems(MINIMAL + "listeners: [{protocol: kafka, bind: \"127.0.0.1:1\"}]\n"))
                 .singleElement()
                 .asString()
-                .contains("speaks gRPC");
+                .contains("no listener that uses gRPC");
     }
 
     @Test
@@ -116,7 +116,7 @@ class ConfigReaderTest {
         assertThat(problems(MINIMAL + "listeners: [{bind: \"0.0.0.0:7171\"}]\n"))
                 .singleElement()
                 .asString()
-                .startsWith("listeners[0].bind (0.0.0.0:7171) is no address that clients can connect to")
+                .startsWith("listeners[0].bind (0.0.0.0:7171) is not an address that clients can connect to")
                 .contains("advertised");
     }
 
@@ -210,13 +210,13 @@ class ConfigReaderTest {
     void shouldRefuseVotersThatCannotFindTogether() {
         assertThat(problems(MINIMAL + "quorum.voters: [\"1@127.0.0.1:7173:7172\", \"2@127.0.0.1:7273:7272\"]\n"))
                 .containsExactly(
-                        "quorum.voters must name 1, 3 or 5 nodes, but names 2; more nodes than these join without"
-                                + " a vote");
+                        "quorum.voters must name 1, 3 or 5 nodes, but names 2; leave any further nodes out of the"
+                                + " list, and they join as non-voters");
         assertThat(problems(MINIMAL + "quorum.voters: [\"2@h:1:2\", \"2@i:1:2\", \"3@h:2:0\"]\n"))
                 .containsExactly(
                         "quorum.voters names node 2 twice",
                         "quorum.voters has the address h:2 twice",
-                        "quorum.voters: h:0 of node 3 is no address that other nodes can connect to");
+                        "quorum.voters: h:0 of node 3 is not an address that other nodes can connect to");
         assertThat(problems(MINIMAL + "quorum.voters: [\"1@node1:7173:7174\"]\n"))
                 .containsExactly(
                         "quorum.voters says that this node (1) is at node1:7173, but raft.bind is 127.0.0.1:7173",
@@ -225,8 +225,8 @@ class ConfigReaderTest {
                 .containsExactly("quorum.voters says that this node (1) is at 127.0.0.1:7172, but peer.advertised is"
                         + " node1:7172");
         assertThat(problems(MINIMAL + "peer.bind: 0.0.0.0:7172\n"))
-                .containsExactly("peer.bind (0.0.0.0:7172) is no address that other nodes can connect to; set"
-                        + " peer.advertised to one");
+                .containsExactly("peer.bind (0.0.0.0:7172) is not an address that other nodes can connect to; set"
+                        + " peer.advertised to one that they can reach");
         for (String wrong :
                 List.of("x@h:1:2", "0@h:1:2", "1@h:1", "1@h", "h:1:2", "1@::1:1:2", "1@[::1]:2", "1@h:x:2")) {
             assertThat(problems(MINIMAL + "quorum.voters: [\"" + wrong + "\"]\n"))
@@ -287,7 +287,7 @@ class ConfigReaderTest {
 
     @Test
     void shouldRefuseWhatIsNotAConfiguration(@TempDir Path dir) throws Exception {
-        assertThat(problems("- a\n- b\n")).anyMatch(p -> p.contains("a list of KEY: VALUE lines, but this is not"));
+        assertThat(problems("- a\n- b\n")).anyMatch(p -> p.contains("must be a YAML mapping of KEY: VALUE lines"));
         assertThat(problems("node.id: [1\n")).anyMatch(p -> p.startsWith("node.yaml:") && p.contains("not YAML"));
         var reader = new ConfigReader(Map.of(), new FakeTopicDefaults());
         Path binary = Files.write(dir.resolve("bad.yaml"), new byte[] {(byte) 0xff, (byte) 0xfe, 0});

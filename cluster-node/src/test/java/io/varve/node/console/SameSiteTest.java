@@ -14,7 +14,7 @@ class SameSiteTest {
         false, 127.0.0.1, localhost:7180,         ,                           ''
         false, 127.0.0.1, LocalHost:8000,         http://localhost:8000,      ''
         false, ::1,       [::1]:7180,             http://[::1]:7180,          ''
-        false, 192.0.2.1, localhost:7180,         ,                           loopback only
+        false, 192.0.2.1, localhost:7180,         ,                           only from the node.s loopback
         false, 127.0.0.1, other.example:7180,     http://other.example:7180,  Host
         false, 127.0.0.1, 127.0.0.1.example:7180, ,                           Host
         false, 127.0.0.1, ,                       ,                           Host

@@ -112,7 +112,7 @@ class HttpEndpointTest {
         try (Socket stalled = new Socket(InetAddress.getLoopbackAddress(), endpoint.port())) {
             stalled.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(UTF_8));
 
-            assertThat(ended.get(2, TimeUnit.MINUTES)).hasMessageContaining("was not taken");
+            assertThat(ended.get(2, TimeUnit.MINUTES)).hasMessageContaining("could not send the HTTP response");
             assertThat(get("/health/live").statusCode()).isEqualTo(200);
         }
     }

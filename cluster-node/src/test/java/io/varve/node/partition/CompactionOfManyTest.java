@@ -75,7 +75,7 @@ class CompactionOfManyTest {
             assertThat(health.warnings()).singleElement().satisfies(warning -> {
                 assertThat(warning.reason()).isEqualTo("TASK_FAILED");
                 assertThat(warning.message())
-                        .contains("compaction fails", "3 partitions could not be compacted", "zstd");
+                        .contains("task 'compaction' failed", "3 partitions could not be compacted", "zstd");
             });
 
             codecMissing.set(false);
