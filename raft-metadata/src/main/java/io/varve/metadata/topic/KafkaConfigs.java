@@ -65,9 +65,9 @@ public final class KafkaConfigs {
     }
 
     private static TopicConfigKey flush(String name, long min, String unit) {
-        String meaning =
-                "The most " + unit + " between two flushes to disk. It requires durability=flushed, which flushes"
-                        + " every batch before it is acknowledged.";
+        String meaning = "The maximum number of " + unit
+                + " between two flushes to disk. It requires durability=flushed, which flushes"
+                + " every batch before it is acknowledged and so satisfies any value.";
         return new TopicConfigKey(
                 name, new WholeNumber(min, Long.MAX_VALUE), Long.toString(Long.MAX_VALUE), false, meaning);
     }
@@ -82,7 +82,11 @@ public final class KafkaConfigs {
 
     private static TopicConfigKey unused(String name, TopicConfigKey.Kind kind, String defaultValue, String why) {
         return new TopicConfigKey(
-                name, kind, defaultValue, false, "Stored for Kafka's programs. It has no effect: " + why + ".");
+                name,
+                kind,
+                defaultValue,
+                false,
+                "Accepted for compatibility with Kafka. It has no effect: " + why + ".");
     }
 
     /** By name. */
@@ -108,6 +112,8 @@ public final class KafkaConfigs {
 
     /** Completes the sentence that says when a change counts. */
     static String takesEffect(String name) {
-        return name.equals(FLUSH_MESSAGES) || name.equals(FLUSH_MS) ? "at once" : "never: it is only stored";
+        return name.equals(FLUSH_MESSAGES) || name.equals(FLUSH_MS)
+                ? "at once"
+                : "never: it is stored but has no effect";
     }
 }

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The settings that a topic may have. Names and meanings are Kafka's wherever the thing is the same. */
 public final class TopicConfigCatalog {
@@ -56,58 +57,9 @@ public final class TopicConfigCatalog {
 
     private static SortedMap<String, TopicConfigKey> keys() {
         var keys = new TreeMap<String, TopicConfigKey>();
-        compactionKeys().forEach(key -> keys.put(key.name(), key));
-        for (var key : List.of(
-                words(
-                        COMPRESSION_TYPE,
-                        List.of("producer"),
-                        "The codec in which batches are stored. The leader recompresses a batch that has another one; producer keeps each as it arrives."),
-                durability(),
-                number(INDEX_INTERVAL_BYTES, 64, 1 << 30, 4096, "Bytes of log between two entries of its index."),
-                number(
-                        MAX_MESSAGE_BYTES,
-                        128,
-                        MAX_MESSAGE_BYTES_LIMIT,
-                        1024 * 1024,
-                        "The largest batch of records in bytes, as it is stored."),
-                number(
-                        MESSAGE_TIMESTAMP_AFTER_MAX_MS,
-                        0,
-                        Long.MAX_VALUE,
-                        HOUR_MILLIS,
-                        "Milliseconds that a producer's timestamp may be ahead of the leader's clock."),
-                number(
-                        MESSAGE_TIMESTAMP_BEFORE_MAX_MS,
-                        0,
-                        Long.MAX_VALUE,
-                        Long.MAX_VALUE,
-                        "Milliseconds that a producer's timestamp may be behind the leader's clock."),
-                words(
-                        MESSAGE_TIMESTAMP_TYPE,
-                        List.of("CreateTime", "LogAppendTime"),
-                        "Whose clock a record's timestamp is: the producer's or the leader's."),
-                minInsyncReplicas(),
-                number(
-                        RETENTION_BYTES,
-                        NO_LIMIT,
-                        Long.MAX_VALUE,
-                        NO_LIMIT,
-                        "Bytes of a partition beyond which whole old segments go; -1 for no limit."),
-                number(
-                        RETENTION_MS,
-                        NO_LIMIT,
-                        Long.MAX_VALUE,
-                        WEEK_MILLIS,
-                        "Milliseconds after which old records go; -1 for no limit."),
-                number(SEGMENT_BYTES, 1024, Integer.MAX_VALUE, 1 << 30, "Bytes at which a new segment begins."),
-                number(SEGMENT_MS, 1, Long.MAX_VALUE, WEEK_MILLIS, "Milliseconds after which a new segment begins."),
-                words(
-                        UNCLEAN_RECOVERY,
-                        List.of(BALANCED, "manual"),
-                        "Who leads when nobody is known to have every record: the replica that has most, or whom a"
-                                + " person names."))) {
-            keys.put(key.name(), key);
-        }
+        Stream.of(writeKeys(), logKeys(), compactionKeys())
+                .flatMap(List::stream)
+                .forEach(key -> keys.put(key.name(), key));
         return Collections.unmodifiableSortedMap(keys);
     }
 
@@ -127,37 +79,129 @@ public final class TopicConfigCatalog {
         return Collections.unmodifiableSortedMap(keys);
     }
 
+    private static List<TopicConfigKey> writeKeys() {
+        return List.of(
+                words(
+                        COMPRESSION_TYPE,
+                        List.of("producer"),
+                        "The compression codec in which batches are stored. The value 'producer' stores each batch"
+                                + " as it arrives. With any other value, the leader recompresses batches that use a"
+                                + " different codec."),
+                durability(),
+                number(
+                        MAX_MESSAGE_BYTES,
+                        128,
+                        MAX_MESSAGE_BYTES_LIMIT,
+                        1024 * 1024,
+                        "The maximum size of a record batch, after compression. A larger batch is refused with"
+                                + " MESSAGE_TOO_LARGE. The value cannot exceed the node setting max.batch.bytes."),
+                number(
+                        MESSAGE_TIMESTAMP_AFTER_MAX_MS,
+                        0,
+                        Long.MAX_VALUE,
+                        HOUR_MILLIS,
+                        "How far a record's timestamp may be ahead of the leader's clock when"
+                                + " message.timestamp.type is CreateTime. A batch that exceeds the limit is refused with"
+                                + " INVALID_TIMESTAMP."),
+                number(
+                        MESSAGE_TIMESTAMP_BEFORE_MAX_MS,
+                        0,
+                        Long.MAX_VALUE,
+                        Long.MAX_VALUE,
+                        "How far a record's timestamp may be behind the leader's clock when"
+                                + " message.timestamp.type is CreateTime. A batch that exceeds the limit is refused with"
+                                + " INVALID_TIMESTAMP."),
+                words(
+                        MESSAGE_TIMESTAMP_TYPE,
+                        List.of("CreateTime", "LogAppendTime"),
+                        "The source of record timestamps. CreateTime keeps the timestamp that the producer set."
+                                + " LogAppendTime replaces it with the time at which the leader appended the batch."),
+                minInsyncReplicas(),
+                words(
+                        UNCLEAN_RECOVERY,
+                        List.of(BALANCED, "manual"),
+                        "How an unclean leader election is decided when no replica is known to have every"
+                                + " committed record. With 'balanced', the controller waits for the replicas that were last"
+                                + " in sync and elects the one with the most complete log. With 'manual', the partition"
+                                + " stays offline until an operator chooses a leader. Either election can lose committed records."));
+    }
+
+    private static List<TopicConfigKey> logKeys() {
+        return List.of(
+                number(
+                        INDEX_INTERVAL_BYTES,
+                        64,
+                        1 << 30,
+                        4096,
+                        "The number of log bytes between two entries of a segment's index. A smaller value makes"
+                                + " lookups faster and the index larger."),
+                number(
+                        RETENTION_BYTES,
+                        NO_LIMIT,
+                        Long.MAX_VALUE,
+                        NO_LIMIT,
+                        "The size to retain for each partition when cleanup.policy includes 'delete'. The oldest"
+                                + " segments are deleted as long as at least this many bytes remain. The value -1 means no limit."),
+                number(
+                        RETENTION_MS,
+                        NO_LIMIT,
+                        Long.MAX_VALUE,
+                        WEEK_MILLIS,
+                        "How long records are retained when cleanup.policy includes 'delete'. Batches are deleted"
+                                + " from the start of the log once their newest timestamp is older than this. The value -1"
+                                + " means no limit."),
+                number(
+                        SEGMENT_BYTES,
+                        1024,
+                        Integer.MAX_VALUE,
+                        1 << 30,
+                        "The size at which the log rolls to a new segment file. Compaction and size-based"
+                                + " retention never touch the active segment."),
+                number(
+                        SEGMENT_MS,
+                        1,
+                        Long.MAX_VALUE,
+                        WEEK_MILLIS,
+                        "How long after its first record a segment is rolled, even if it has not reached segment.bytes."));
+    }
+
     private static List<TopicConfigKey> compactionKeys() {
         return List.of(
                 words(
                         CLEANUP_POLICY,
                         List.of("delete", "compact", "compact,delete", "delete,compact"),
-                        "What becomes of old records: they go by age and size, all but the last of each key go, or both."),
+                        "How old records are removed. The policy 'delete' removes them by age and size"
+                                + " (retention.ms, retention.bytes), and 'compact' keeps the latest record of each key. List"
+                                + " both to apply both. An empty list keeps every record."),
                 number(
                         DELETE_RETENTION_MS,
                         0,
                         Long.MAX_VALUE,
                         DAY_MILLIS,
-                        "Milliseconds for which compaction keeps a record without a value, which deletes its key, once"
-                                + " nothing is left before it that it could delete."),
+                        "How long compaction keeps a tombstone (a record with a key and a null value) after it"
+                                + " has removed the earlier records of that key. A consumer that lags by more than this"
+                                + " can miss the deletion."),
                 number(
                         MAX_COMPACTION_LAG_MS,
                         1,
                         Long.MAX_VALUE,
                         Long.MAX_VALUE,
-                        "Milliseconds after which records are compacted, however little there is to gain."),
+                        "The age at which a segment is compacted even if min.cleanable.dirty.ratio has not been"
+                                + " reached. The active segment of a compacted topic is also rolled at this age."),
                 new TopicConfigKey(
                         MIN_CLEANABLE_DIRTY_RATIO,
                         new Ratio(),
                         "0.5",
                         false,
-                        "The part of a log, by bytes, that was never compacted when a pass of compaction begins."),
+                        "The fraction of a log's compactable bytes that must be uncompacted before compaction"
+                                + " starts. A lower value compacts more often, which saves disk space and costs more I/O."),
                 number(
                         MIN_COMPACTION_LAG_MS,
                         0,
                         Long.MAX_VALUE,
                         0,
-                        "Milliseconds for which every record stays, also when a later one of its key is there."));
+                        "The minimum age of a record before compaction may remove it. Segments that contain a"
+                                + " younger record are not compacted."));
     }
 
     private static TopicConfigKey words(String name, List<String> words, String meaning) {
@@ -170,12 +214,17 @@ public final class TopicConfigCatalog {
 
     private static TopicConfigKey durability() {
         var words = List.of(Durability.FLUSHED.word(), Durability.WRITTEN.word());
-        var meaning = "What an acknowledgement means: on disk, or in the page cache.";
+        var meaning = "When a replica counts a record as stored. With 'flushed', the record must be on disk"
+                + " (fdatasync). With 'written', it only has to be in the page cache, so a power loss on all"
+                + " in-sync replicas can lose acknowledged records.";
         return new TopicConfigKey(DURABILITY, new OneOf(words), words.get(0), true, meaning);
     }
 
     private static TopicConfigKey minInsyncReplicas() {
-        var meaning = "Replicas that must have a record before acks=all answers; by default a majority.";
+        var meaning = "The minimum number of in-sync replicas (ISR). With fewer, writes with acks=all are"
+                + " refused with NOT_ENOUGH_REPLICAS and the high watermark does not advance. The default"
+                + " is a majority of the replicas, and the maximum is the replication factor."
+                + " A change clears the eligible leader replicas (ELR), so avoid it while nodes are down.";
         return new TopicConfigKey(MIN_INSYNC_REPLICAS, new WholeNumber(1, Short.MAX_VALUE), "", false, meaning);
     }
 
@@ -259,11 +308,14 @@ public final class TopicConfigCatalog {
         return value(topic, CLEANUP_POLICY).contains("compact");
     }
 
-    /** From when on a change counts, on every node and without a restart; the end of a sentence. */
+    /**
+     * Returns when a change takes effect, as the end of a sentence. No change needs a restart. The command line, including released
+     * versions, recognizes a config that cannot be changed by the prefix {@code never}.
+     */
     public static String takesEffect(String name) {
         return switch (name) {
-            case DURABILITY -> "never: it is chosen when a topic is created";
-            case INDEX_INTERVAL_BYTES -> "in segments that begin from then on";
+            case DURABILITY -> "never: it can be set only when the topic is created";
+            case INDEX_INTERVAL_BYTES -> "with the next segment";
             case COMPRESSION_TYPE,
                     MAX_MESSAGE_BYTES,
                     MESSAGE_TIMESTAMP_AFTER_MAX_MS,
@@ -274,11 +326,10 @@ public final class TopicConfigCatalog {
                     DELETE_RETENTION_MS,
                     MAX_COMPACTION_LAG_MS,
                     MIN_CLEANABLE_DIRTY_RATIO,
-                    MIN_COMPACTION_LAG_MS ->
-                "at the next look at what is to be compacted (compaction.check.interval.ms of the node)";
+                    MIN_COMPACTION_LAG_MS -> "at the next compaction check (node setting compaction.check.interval.ms)";
             case RETENTION_BYTES, RETENTION_MS, SEGMENT_MS ->
-                "at the next pass of retention (retention.check.interval.ms of the node)";
-            case UNCLEAN_RECOVERY -> "at the next decision about a partition without a leader";
+                "at the next retention check (node setting retention.check.interval.ms)";
+            case UNCLEAN_RECOVERY -> "at the next election for a partition without a leader";
             default -> KEYS.containsKey(name) ? "at once" : KafkaConfigs.takesEffect(name);
         };
     }

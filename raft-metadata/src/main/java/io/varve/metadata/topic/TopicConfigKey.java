@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  *
  * @param name Kafka's, wherever Kafka has it
  * @param defaultValue what holds while nothing was set; empty where it depends on the topic
- * @param meaning one sentence, with the unit
+ * @param meaning what the config does, in complete sentences
  */
 public record TopicConfigKey(String name, Kind kind, String defaultValue, boolean fixedAtCreation, String meaning) {
 

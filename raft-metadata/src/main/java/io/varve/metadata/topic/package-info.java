@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Rules for names and configs of topics. Pure. */
+/**
+ * The definitions and the validation of topic names and topic configs. This code is pure. Its error messages can be
+ * stored in the metadata image, so they must not change; see {@link io.varve.metadata.machine}.
+ */
 @NullMarked
 package io.varve.metadata.topic;
 
