@@ -5,14 +5,14 @@ import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
 
 /**
- * Hears how the metadata of one node moves, one call at a time, in log order. Called on the thread that brings it: do
- * nothing but enqueue, never block.
+ * Receives the changes to a node's metadata, one call at a time, in log order. It is called on the thread that applies
+ * the changes, so an implementation must only enqueue work and never block.
  */
 public interface MetadataListener {
 
-    /** A command was applied; also those that changed nothing, because the position counts. */
+    /** Called after each applied command, including one that changed nothing but the log position. */
     default void onApplied(long index, long term, MetadataDelta delta, MetadataImage image) {}
 
-    /** Forget everything and start from this image: nobody knows what lay in between. */
+    /** Called when {@code image} replaces all earlier state. The deltas that led to it are not available. */
     default void onImageReset(MetadataImage image) {}
 }

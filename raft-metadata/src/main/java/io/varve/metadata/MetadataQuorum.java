@@ -7,26 +7,30 @@ import io.varve.metadata.image.MetadataImage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** One voter of the quorum that keeps the metadata log. *Thread-safe.* */
+/** One voter of the metadata quorum, which replicates the metadata log. <i>Thread-safe.</i> */
 public interface MetadataQuorum extends MetadataSource, AutoCloseable {
 
     /**
-     * Appends a command to the metadata log. The future completes when it was applied here, with the answer of the
-     * machine; a refusal is an answer. It fails with a {@link MetadataRejection} when the command was not applied here:
-     * {@code NOT_CONTROLLER} with outcome NOT_APPLIED when this voter does not lead, with outcome INDETERMINATE when it
-     * stopped leading while the command was under way, {@code THROTTLING_QUOTA_EXCEEDED} when too many are under way.
+     * Appends a command to the metadata log. The future completes with the state machine's reply once this voter has
+     * applied the command, even if the reply is a refusal.
      *
-     * <p>Never wait for it in a {@link QuorumListener}: that is the thread that completes it.
+     * <p>The future fails with a {@link MetadataRejection} if this voter did not apply the command. The reason is
+     * {@code NOT_CONTROLLER} with outcome NOT_APPLIED if this voter is not the leader, {@code NOT_CONTROLLER} with
+     * outcome INDETERMINATE if it lost the leadership while the command was in flight, and
+     * {@code THROTTLING_QUOTA_EXCEEDED} if too many commands are in flight.
+     *
+     * <p>Never wait for the future in a {@link QuorumListener}, which runs on the thread that completes it.
      */
     CompletableFuture<ApplyReply> submit(MetadataCommand command);
 
-    /** The newest image applied here. */
+    /** Returns the newest image that this voter has applied. */
     @Override
     MetadataImage image();
 
     /**
-     * Adds a listener. It first hears {@link QuorumListener#onImageReset} with the image as of then, before this
-     * returns, and from then on everything that follows; if this voter leads and is ready, {@code onLeaderReady} too.
+     * Adds a listener. Before this method returns, the listener receives {@link QuorumListener#onImageReset} with the
+     * current image, and also {@code onLeaderReady} if this voter is the leader and is ready. It then receives every
+     * later event.
      */
     void addListener(QuorumListener listener);
 
@@ -45,35 +49,36 @@ public interface MetadataQuorum extends MetadataSource, AutoCloseable {
         });
     }
 
+    /** Returns what this voter knows about the quorum's leader. */
     LeaderInfo leader();
 
-    /** The whole quorum, for people; without voters when this one cannot tell. */
+    /** Returns the state of the quorum for display. The list of voters is empty if this voter does not know it. */
     default QuorumState state() {
         return new QuorumState(leader(), image().index(), 0, List.of());
     }
 
-    /** Who votes, as far as this voter has applied it. */
+    /** Returns the newest set of voters that this voter has applied. */
     default VoterSet voters() {
         return VoterSet.NONE;
     }
 
     /**
-     * Has the quorum decide who votes from now on. A voter that is new must run, and has caught up before it counts. Only the
-     * leader can; it fails with a {@link MetadataRejection}: {@code INVALID_UPDATE_VERSION} if the voters are not, or no
-     * longer, these.
+     * Changes the set of voters. Only the leader can do this. A new voter must be running, and it counts only after it
+     * has caught up. The future fails with a {@link MetadataRejection}, whose reason is {@code INVALID_UPDATE_VERSION}
+     * if the current voters differ from {@code from}.
      *
-     * @param from who votes now
+     * @param from the voters that the caller believes to be current
      */
     default CompletableFuture<Void> changeVoters(VoterSet from, List<VoterSet.Voter> to) {
-        throw new UnsupportedOperationException("the voters of this quorum do not change");
+        throw new UnsupportedOperationException("this quorum does not support changing its voters");
     }
 
-    /** Has another voter lead. Completes when it does. */
+    /** Transfers the leadership to another voter. The future completes when that voter is the leader. */
     default CompletableFuture<Void> handOver(String voter) {
-        throw new UnsupportedOperationException("this quorum does not hand over");
+        throw new UnsupportedOperationException("this quorum does not support transferring leadership");
     }
 
-    /** Leaves the quorum and closes its files. Nothing is called afterwards. Idempotent. */
+    /** Stops this voter and closes its files. No listener is called afterwards. Idempotent. */
     @Override
     void close();
 }

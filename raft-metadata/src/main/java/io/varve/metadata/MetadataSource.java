@@ -3,18 +3,24 @@ package io.varve.metadata;
 
 import io.varve.metadata.image.MetadataImage;
 
-/** Where a node's metadata comes from: on a voter from the log itself, elsewhere from a voter. *Thread-safe.* */
+/**
+ * The source of a node's metadata: the metadata log on a voter, and a voter's feed on any other node.
+ * <i>Thread-safe.</i>
+ */
 public interface MetadataSource {
 
-    /** The newest image here. Its index never falls. */
+    /** Returns the newest image on this node. Its index never decreases. */
     MetadataImage image();
 
     /**
-     * Adds a listener. It first hears {@link MetadataListener#onImageReset} with the image as of then, and from then on
-     * everything that follows.
+     * Adds a listener. It first receives {@link MetadataListener#onImageReset} with the current image, and then every
+     * later change.
      */
     void listen(MetadataListener listener);
 
-    /** Somebody acts on metadata of this index: it should be here soon. A voter gets it anyway. */
+    /**
+     * Signals that another node already acts on this metadata index, so this node needs it soon. A voter ignores the
+     * call, because it receives every entry anyway.
+     */
     default void wanted(long index) {}
 }

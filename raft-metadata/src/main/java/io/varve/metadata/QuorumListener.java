@@ -2,20 +2,29 @@
 package io.varve.metadata;
 
 /**
- * Hears what happens to one voter, one call at a time, in log order. Called on the thread that applies the log: do
- * nothing but enqueue, never block, never wait for {@link MetadataQuorum#submit}.
+ * Receives the events of one voter, one call at a time, in log order. It is called on the thread that applies the log,
+ * so an implementation must only enqueue work. It must never block or wait for {@link MetadataQuorum#submit}.
  */
 public interface QuorumListener extends MetadataListener {
 
-    /** This voter leads, and everything of earlier terms is in {@link MetadataQuorum#image()}. Once per term. */
+    /**
+     * Called once per term when this voter is the leader and {@link MetadataQuorum#image()} includes all entries of
+     * earlier terms.
+     */
     default void onLeaderReady(long term) {}
 
-    /** This voter no longer leads. May come without {@link #onLeaderReady}, and more than once. */
+    /**
+     * Called when this voter is no longer the leader. It may be called repeatedly, and without a preceding
+     * {@link #onLeaderReady}.
+     */
     default void onNotLeader() {}
 
-    /** The quorum has decided who votes. Also heard first of all, if anything is known then. */
+    /** Called when the set of voters changes, and when the listener is added if the set is already known. */
     default void onVoters(VoterSet voters) {}
 
-    /** This voter is dead (log failed, state diverged). The process must stop; a restart may help. Called once. */
+    /**
+     * Called once when this voter has failed for good, for example because its log failed or its state diverged. The
+     * process must stop; a restart may help.
+     */
     default void onFatal(Throwable cause) {}
 }

@@ -35,10 +35,10 @@ public final class VoterPlan {
         @Override
         public String toString() {
             return remove == 0
-                    ? "node " + add + " gets a vote"
+                    ? "node " + add + " becomes a voter"
                     : add == 0
-                            ? "node " + remove + " loses its vote"
-                            : "node " + add + " gets a vote in place of node " + remove;
+                            ? "node " + remove + " is removed as a voter"
+                            : "node " + add + " replaces node " + remove + " as a voter";
         }
     }
 
@@ -71,22 +71,23 @@ public final class VoterPlan {
         Optional<Voter> leaving = voters.on(wish.remove());
         if (wish.add() == 0 && wish.remove() == 0) {
             return Optional.of(MetadataError.of(
-                    ErrorReason.ERROR_REASON_INVALID_REQUEST, "no node was named whose vote is to change"));
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST, "the request names no voter to add or remove"));
         }
         boolean isGone = wish.remove() != 0 && leaving.isEmpty();
         boolean wasDone = wish.again() || voters.on(wish.add()).isPresent();
         if (isGone && !wasDone) {
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_VOTER_NOT_FOUND,
-                    "node " + wish.remove() + " has no vote in the metadata quorum; " + nodes(voters) + " have one",
-                    wish.add() == 0 ? "" : "to give one to node " + wish.add() + ": varve quorum add " + wish.add()));
+                    "node " + wish.remove() + " is not a voter; the metadata quorum consists of " + nodes(voters),
+                    wish.add() == 0
+                            ? ""
+                            : "to make node " + wish.add() + " a voter, run varve quorum add " + wish.add()));
         }
         if (wish.add() == 0 && voters.voters().size() == 1 && leaving.isPresent()) {
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_NOT_ENOUGH_VOTERS,
-                    "node " + wish.remove()
-                            + " is the last voter of the metadata quorum: without it nothing could be decided",
-                    "varve quorum replace " + wish.remove() + " NODE gives its vote to another one"));
+                    "node " + wish.remove() + " is the last voter of the metadata quorum and cannot be removed",
+                    "move its vote to another node with varve quorum replace " + wish.remove() + " NODE"));
         }
         boolean bothVote = leaving.isPresent()
                 && wish.add() != wish.remove()
@@ -94,9 +95,8 @@ public final class VoterPlan {
         if (bothVote && !wish.again()) {
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_DUPLICATE_VOTER,
-                    "node " + wish.add() + " has a vote of its own, it cannot have that of node " + wish.remove()
-                            + " as well",
-                    "varve quorum remove " + wish.remove() + " only takes that one away"));
+                    "node " + wish.add() + " is already a voter, so it cannot replace node " + wish.remove(),
+                    "to remove the voter without a replacement, run varve quorum remove " + wish.remove()));
         }
         return Optional.empty();
     }
@@ -114,8 +114,9 @@ public final class VoterPlan {
                 && now.on(wish.add()).isPresent()) {
             return new Refused(MetadataError.of(
                     ErrorReason.ERROR_REASON_DUPLICATE_VOTER,
-                    "node " + wish.add() + " has a vote in the metadata quorum, on a disk that it has not got any more",
-                    "varve quorum replace " + wish.add() + " gives it another one"));
+                    "node " + wish.add()
+                            + " is already a voter of the metadata quorum, but with a disk that it no longer has",
+                    "make it a voter with its current disk: varve quorum replace " + wish.add()));
         }
         // A node that votes with the disk that it has, has not lost it.
         Optional<Voter> removed = now.voters().stream()
@@ -148,8 +149,9 @@ public final class VoterPlan {
                 .<Step>map(HandOver::new)
                 .orElseGet(() -> new Refused(MetadataError.of(
                         ErrorReason.ERROR_REASON_NOT_ENOUGH_VOTERS,
-                        "the leader of the metadata quorum is to lose its vote, but no other voter answers that could lead",
-                        "start the others first")));
+                        "the leader of the metadata quorum cannot be removed, because no other voter that could lead"
+                                + " is reachable",
+                        "start the other voters first")));
     }
 
     private static Optional<MetadataError> majority(List<Voter> to, View view, Optional<Voter> added) {
@@ -162,17 +164,17 @@ public final class VoterPlan {
                 ? Optional.empty()
                 : Optional.of(MetadataError.of(
                         ErrorReason.ERROR_REASON_NOT_ENOUGH_VOTERS,
-                        "of the " + to.size() + " voters that there would be, " + needed + " must run, but "
-                                + list(silent) + " cannot be reached",
+                        "the new quorum would have " + to.size() + " voters, of which " + needed
+                                + " must be running, but " + list(silent) + " cannot be reached",
                         "start them first, or replace them one at a time: varve quorum replace "
                                 + silent.get(0).nodeId()));
     }
 
     private static Done done(Wish wish, VoterSet now) {
         String what = wish.add() == 0
-                ? "node " + wish.remove() + " has no vote any more"
-                : "node " + wish.add() + " has a vote, with the disk that it has";
-        return new Done(what + "; " + nodes(now) + " vote in the metadata quorum");
+                ? "node " + wish.remove() + " is no longer a voter"
+                : "node " + wish.add() + " is a voter with its current disk";
+        return new Done(what + "; the metadata quorum consists of " + nodes(now));
     }
 
     private static String nodes(VoterSet voters) {

@@ -96,14 +96,18 @@ class VoterPlanTest {
         var now = voters("1a", "2a", "3a");
         var all = Set.of(1, 2, 3);
         assertRefused(
-                next(wish(4, 0), now, all, ""), ErrorReason.ERROR_REASON_VOTER_NOT_FOUND, "nodes 1, 2, 3 have one");
-        assertRefused(next(wish(4, 4), now, all, "4a"), ErrorReason.ERROR_REASON_VOTER_NOT_FOUND, "node 4 has no vote");
-        assertRefused(next(wish(1, 2), now, all, "2a"), ErrorReason.ERROR_REASON_DUPLICATE_VOTER, "a vote of its own");
+                next(wish(4, 0), now, all, ""), ErrorReason.ERROR_REASON_VOTER_NOT_FOUND, "consists of nodes 1, 2, 3");
+        assertRefused(
+                next(wish(4, 4), now, all, "4a"), ErrorReason.ERROR_REASON_VOTER_NOT_FOUND, "node 4 is not a voter");
+        assertRefused(
+                next(wish(1, 2), now, all, "2a"),
+                ErrorReason.ERROR_REASON_DUPLICATE_VOTER,
+                "already a voter, so it cannot replace");
         assertRefused(
                 next(wish(0, 2), now, Set.of(1, 3), "2b"),
                 ErrorReason.ERROR_REASON_DUPLICATE_VOTER,
-                "has not got any more");
-        assertRefused(next(wish(0, 0), now, all, ""), ErrorReason.ERROR_REASON_INVALID_REQUEST, "no node");
+                "a disk that it no longer has");
+        assertRefused(next(wish(0, 0), now, all, ""), ErrorReason.ERROR_REASON_INVALID_REQUEST, "names no voter");
     }
 
     @Test

@@ -2,8 +2,9 @@
 package io.varve.replication;
 
 /**
- * Hears the result of one append, exactly once. Called on the partition's loop, or on the thread that asked when the loop takes nothing more: an
- * implementation enqueues and returns. It must not block, throw, or frame an answer.
+ * Receives the result of one append, exactly once. It is called on the partition's loop, or on the submitting thread if
+ * the loop does not accept the append. An implementation must only enqueue work: it must not block, throw or serialize
+ * a response.
  */
 @FunctionalInterface
 public interface AppendCompletion {

@@ -1,26 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
-/**
- * What became of an append. *Immutable.*
- */
+/** The result of an append. <i>Immutable.</i> */
 public sealed interface AppendResult {
-    /** The time of a batch whose topic does not stamp the leader's clock. */
+    /** Stands for an absent timestamp, such as the append time of a topic that does not use {@code LogAppendTime}. */
     long NO_TIME = -1;
 
     /**
-     * It is as safe as its acks asked for.
+     * The batch was appended with the guarantee that its acks level requires.
      *
-     * @param baseOffset of the batch's first record; for a duplicate, that of the original
-     * @param logAppendTimeMillis since 1970, or {@link #NO_TIME}
+     * @param baseOffset the offset of the batch's first record; for a duplicate, that of the original batch
+     * @param logAppendTimeMillis the append time in milliseconds since 1970, or {@link #NO_TIME}
      * @param logStartOffset the first offset that still exists
      */
     record Appended(long baseOffset, long logAppendTimeMillis, long logStartOffset) implements AppendResult {}
 
     /**
-     * No offset was assigned: it never becomes visible (I19).
+     * The batch was not assigned an offset and will never become visible (I19).
      *
-     * @param timestampMillis of the record that the batch was refused for, or {@link #NO_TIME}
+     * @param timestampMillis the timestamp that caused the rejection, or {@link #NO_TIME}
      */
     record Rejected(RejectReason reason, String message, long timestampMillis) implements AppendResult {
         public Rejected(RejectReason reason, String message) {
@@ -28,6 +26,6 @@ public sealed interface AppendResult {
         }
     }
 
-    /** It has, or may have, a place in the log, and may or may not survive. Only an idempotent retry is safe. */
+    /** The batch may have been appended, and may or may not survive. Only an idempotent retry is safe. */
     record Indeterminate(RejectReason reason, String message) implements AppendResult {}
 }

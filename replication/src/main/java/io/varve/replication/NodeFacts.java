@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
-/** What the partitions of a node need to know of the node. *Thread-safe*; never blocks. */
+/** The state of a node that its partitions need. <i>Thread-safe</i>; no method blocks. */
 public interface NodeFacts {
-    /** Under which broker epoch this process is registered; 0 before it is. */
+    /** Returns the node epoch of this process, or 0 before it has registered. */
     long brokerEpoch();
 
-    /** The metadata index that every replica of this node has applied. */
+    /** Returns the metadata index that every replica on this node has applied. */
     long metadataIndex();
 
-    /** A session number, higher than every one before in this process. */
+    /** Returns a session number that is higher than all earlier ones in this process. */
     long nextSession();
 }

@@ -103,7 +103,8 @@ public final class Partition {
         });
         if (!taken) {
             append.reject(
-                    RejectReason.THROTTLING_QUOTA_EXCEEDED, "partition " + name + ": the queue of its loop is full");
+                    RejectReason.THROTTLING_QUOTA_EXCEEDED,
+                    "partition " + name + ": the queue of its partition loop is full");
         }
     }
 

@@ -3,9 +3,12 @@ package io.varve.replication;
 
 import io.varve.replication.port.Resignation;
 
-/** What a partition tells its node. Called on the partition's loop: an implementation enqueues and returns. */
+/**
+ * The events that a partition reports to its node. It is called on the partition's loop, so an implementation must only
+ * enqueue work.
+ */
 public interface PartitionEvents {
-    /** Nobody listens. */
+    /** Ignores every event. */
     PartitionEvents NONE = new PartitionEvents() {
         @Override
         public void onResigned(Partition partition, Resignation resignation) {}
@@ -15,16 +18,24 @@ public interface PartitionEvents {
     };
 
     /**
-     * The replica cannot lead any more, or can again: to be told the controller. Said again every second until the metadata shows that it was heard.
+     * Called when the replica can no longer lead, or can lead again. The node must forward this to the controller. The
+     * call is repeated every second until the metadata reflects it.
      */
     void onResigned(Partition partition, Resignation resignation);
 
-    /** The replica leads, in a new epoch: appends and reads are taken. Everything that its log has now is committed, or will be (P17). */
+    /**
+     * Called when the replica starts to accept appends and reads as the leader of a new epoch. Every record in its log
+     * is committed or will be (P17).
+     */
     default void onLeading(Partition partition, int leaderEpoch) {}
 
-    /** It leads no more. */
+    /** Called when the replica stops being the leader of this epoch. */
     default void onLeadingEnded(Partition partition, int leaderEpoch) {}
 
-    /** An invariant broke, or the copy is damaged, which is a {@link DamageException} and to be told the controller: the replica is stopped for good, others go on. */
+    /**
+     * Called when the replica has stopped permanently, because an invariant was violated or its log is damaged. For
+     * damage, the cause is a {@link DamageException}, which the node must report to the controller. Other replicas keep
+     * running.
+     */
     void onFailed(Partition partition, Throwable cause);
 }

@@ -156,7 +156,7 @@ public final class PartitionLoop implements AutoCloseable {
         try {
             outbox.flush();
         } catch (Throwable t) {
-            LOG.error("{}: what a turn had for other nodes is lost; their sessions begin anew", name, t);
+            LOG.error("{}: messages for other nodes were lost; their replication sessions will be reopened", name, t);
         }
         if (closed) {
             tailCache.close(); // a late event may have put something into it

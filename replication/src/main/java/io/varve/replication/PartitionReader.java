@@ -61,7 +61,7 @@ public final class PartitionReader {
     /** Lets the reader deliver {@code bytes} more, at least 1. */
     public void addCredit(long bytes) {
         if (bytes < 1) {
-            throw new IllegalArgumentException("credit of " + bytes + " bytes, at least 1 is needed");
+            throw new IllegalArgumentException("the credit is " + bytes + " bytes, but it must be at least 1");
         }
         grantedBytes.accumulateAndGet(bytes, PartitionReader::plusSaturated);
         wakeIfStarved();
@@ -166,8 +166,9 @@ public final class PartitionReader {
         source.remove(this);
         listener.onTruncated(
                 end,
-                "partition " + source.name() + ": the record read before offset " + position + " was of epoch " + epoch
-                        + ", which ends at " + end + " here: what was read behind that is gone");
+                "partition " + source.name() + ": the record read before offset " + position + " had leader epoch "
+                        + epoch + ", which ends at offset " + end
+                        + " on this leader: the records read from there on were truncated");
         return true;
     }
 
@@ -189,7 +190,8 @@ public final class PartitionReader {
         }
         return new OffsetAnswer.Refused(
                 RejectReason.OFFSET_OUT_OF_RANGE,
-                "partition " + source.name() + ": offset " + position + " is outside of " + start + " to " + end);
+                "partition " + source.name() + ": offset " + position + " is outside the range " + start + " to "
+                        + end);
     }
 
     private long roomBytes() {

@@ -9,11 +9,12 @@ import io.varve.storage.LogId;
 import java.util.List;
 
 /**
- * What a node's partitions have for other nodes. Called at the end of a turn of a partition loop, with everything that the turn had: an implementation
- * enqueues and returns. *Thread-safe*; the lists are handed over.
+ * Carries the messages of a node's partitions to other nodes. A partition loop calls it at the end of a turn with all
+ * the messages of that turn, so an implementation must only enqueue work. The implementation takes ownership of the
+ * lists. <i>Thread-safe.</i>
  */
 public interface PeerPort {
-    /** A node without others. */
+    /** Discards every message, for a node without peers. */
     PeerPort NONE = new PeerPort() {
         @Override
         public void send(int node, List<Outgoing> messages) {
@@ -30,9 +31,9 @@ public interface PeerPort {
         public void metadataWanted(LogId partition, int leaderEpoch) {}
     };
 
-    /** A message and the stream that its session lives on. */
+    /** A message to a follower, and the stream that carries its session. */
     record Outgoing(PeerStream stream, ReplicaMessage.ToFollower message) {
-        /** Gives back what the message holds. */
+        /** Releases the message's buffers. */
         public void release() {
             if (message instanceof ReplicaMessage.Append append) {
                 append.release();
@@ -40,26 +41,29 @@ public interface PeerPort {
         }
     }
 
-    /** An answer, and where to. */
+    /** A response to a leader, and its destination. */
     record Answer(PeerReplies to, ReplicaMessage.ToLeader message) {
-        /** Only where the receiver is confined to. */
+        /** Delivers the response. Call it only on the loop to which the destination is confined. */
         public void deliver() {
             to.reply(message);
         }
     }
 
-    /** A proposal, and who made it: answered by {@link Partition#onProposalAnswered}, or never. */
+    /**
+     * An ISR change and the partition that proposed it. The result, if one arrives, goes to
+     * {@link Partition#onProposalAnswered}.
+     */
     record Proposal(Partition partition, InSyncProposal proposal) {}
 
-    /** For one node, in order. Takes over the chunks of appends. */
+    /** Sends messages to one node, in order. Takes ownership of the chunks of appends. */
     void send(int node, List<Outgoing> messages);
 
-    /** For the inbox, in order. */
+    /** Passes responses to the inbox, in order. */
     void answer(List<Answer> answers);
 
-    /** For the controller. */
+    /** Sends ISR changes to the controller. */
     void propose(List<Proposal> proposals);
 
-    /** Somebody knows this leader epoch, or newer metadata of it, than this node does (P2). */
+    /** Signals that another node knows this leader epoch, or newer metadata for it, and this node does not yet (P2). */
     void metadataWanted(LogId partition, int leaderEpoch);
 }

@@ -72,7 +72,10 @@ final class ProducerKeeper {
                 .thenRunAsync(() -> write(endOffset, bytes), io)
                 .exceptionally(failure -> {
                     LOG.warn(
-                            "partition {}: no producer snapshot at {}: {}", partition, endOffset, failure.getMessage());
+                            "partition {}: could not write the producer snapshot at offset {}: {}",
+                            partition,
+                            endOffset,
+                            failure.getMessage());
                     return null;
                 });
         return newest;

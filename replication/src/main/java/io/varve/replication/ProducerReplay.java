@@ -40,7 +40,7 @@ public final class ProducerReplay {
                 from = snapshot.get().endOffset();
             } catch (IllegalArgumentException e) {
                 LOG.warn(
-                        "partition {}: replaying the whole log, its snapshot is unreadable: {}",
+                        "partition {}: replaying the whole log because its producer snapshot is unreadable: {}",
                         partition,
                         e.getMessage());
                 states = new ProducerStates();

@@ -2,8 +2,8 @@
 package io.varve.replication;
 
 /**
- * Receives what a {@link PartitionReader} reads, in order. Called on the partition's loop: an implementation enqueues and returns; it must not block,
- * throw, or frame a message.
+ * Receives what a {@link PartitionReader} reads, in order. Unless a method says otherwise, it is called on the
+ * partition's loop. An implementation must only enqueue work: it must not block, throw or serialize a message.
  */
 public interface ReadListener {
     /**
@@ -17,18 +17,19 @@ public interface ReadListener {
     /** Reports the {@link Delivery#memoryBytes} of a permitted read, directly after it and on the same thread. */
     default void onRead(int memoryBytes) {}
 
-    /** The receiver owns the delivery's buffer, also when it has lost interest. */
+    /** Delivers batches. The listener owns the delivery's buffer and must release it even if it no longer needs it. */
     void onDelivery(Delivery delivery);
 
     /**
-     * The reader ended by itself: the records before its offset are not those that were read there (P32).
+     * Called when the reader has ended because the log was truncated: the records before its offset are no longer the
+     * ones that the consumer read (P32).
      *
-     * @param endOffset up to where the log may agree with what was read, at the most
+     * @param endOffset the highest offset up to which the log may still match what was read
      */
     default void onTruncated(long endOffset, String message) {
         onEnd(RejectReason.LOG_TRUNCATED, message);
     }
 
-    /** The reader ended by itself; nothing comes after it. Not called for a reader that was closed. */
+    /** Called when the reader has ended by itself. No call follows. It is not called for a reader that was closed. */
     void onEnd(RejectReason reason, String message);
 }

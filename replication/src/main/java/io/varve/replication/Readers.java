@@ -78,7 +78,7 @@ final class Readers implements ReadSource {
         boolean leads = now.role() == Role.LEADING;
         if (servedEpoch > 0 && (!leads || now.leaderEpoch() != servedEpoch)) {
             RejectReason reason = now.role() == Role.STARTING ? RejectReason.NOT_LEADER_OR_FOLLOWER : replica.refusal();
-            String message = leads ? "partition " + name() + ": a new epoch begins" : replica.sentence();
+            String message = leads ? "partition " + name() + ": a new leader epoch has started" : replica.sentence();
             List.copyOf(readers).forEach(reader -> reader.end(reason, message));
             readers.clear();
             forgetIfEmpty();
@@ -102,7 +102,7 @@ final class Readers implements ReadSource {
         if (leader != null && !leader.knowsLatestOffset()) { // P17
             return new OffsetAnswer.Refused(
                     RejectReason.LEADER_NOT_AVAILABLE,
-                    "partition " + name() + ": the new leader does not know the end of the committed records yet");
+                    "partition " + name() + ": the new leader has not established its high watermark yet");
         }
         return found(highWatermark());
     }
@@ -122,12 +122,14 @@ final class Readers implements ReadSource {
         int epoch = leader.leaderEpoch();
         if (leaderEpochOfReader != Append.ANY_EPOCH && leaderEpochOfReader < epoch) {
             return notReadable(
-                    RejectReason.FENCED_LEADER_EPOCH, "epoch " + leaderEpochOfReader + " is over, now is " + epoch);
+                    RejectReason.FENCED_LEADER_EPOCH,
+                    "leader epoch " + leaderEpochOfReader + " is stale; the current one is " + epoch);
         }
         if (leaderEpochOfReader != Append.ANY_EPOCH && leaderEpochOfReader > epoch) {
             return notReadable(
                     RejectReason.UNKNOWN_LEADER_EPOCH,
-                    "epoch " + leaderEpochOfReader + " is not known here yet, now is " + epoch);
+                    "leader epoch " + leaderEpochOfReader + " is not known on this node yet; the current one is "
+                            + epoch);
         }
         return null;
     }
@@ -138,7 +140,7 @@ final class Readers implements ReadSource {
         if (leader != null && leader.mayBeDeposed()) { // I12
             return notReadable(
                     RejectReason.NOT_LEADER_OR_FOLLOWER,
-                    "this node does not hear from the controller, so it serves only the records before offset "
+                    "this node has lost contact with the controller, so it serves only the records before offset "
                             + highWatermark() + " and cannot tell whether another leader has more");
         }
         return whyNotReadable(Append.ANY_EPOCH);

@@ -23,7 +23,7 @@ final class ReplicaFailures {
 
     void resigned(Resignation resignation) {
         LOG.warn(
-                "partition {} epoch {}: resigns: {}, {}",
+                "partition {} epoch {}: the leader resigns: {}, {}",
                 partition.name(),
                 resignation.leaderEpoch(),
                 resignation.reason(),
@@ -34,7 +34,8 @@ final class ReplicaFailures {
     void stopped(int leaderEpoch, InvariantException cause) {
         if (cause instanceof DamageException) {
             LOG.error(
-                    "partition {} epoch {}: stopped, it takes and gives nothing more until it was copied anew: {}",
+                    "partition {} epoch {}: the replica is stopped and serves no reads or writes until it is"
+                            + " rebuilt from the leader: {}",
                     partition.name(),
                     leaderEpoch,
                     cause.getMessage());
@@ -43,7 +44,7 @@ final class ReplicaFailures {
                     .whenComplete((marked, failure) -> events.onFailed(partition, cause));
         } else {
             LOG.error(
-                    "partition {} epoch {}: stopped, it takes and gives nothing more until the node restarts",
+                    "partition {} epoch {}: the replica is stopped and serves no reads or writes until the node restarts",
                     partition.name(),
                     leaderEpoch,
                     cause);
@@ -54,7 +55,8 @@ final class ReplicaFailures {
     /** Damage of the only copy. */
     void goesOn(Damage damage) {
         LOG.error(
-                "partition {}: damaged at offset {}, and no other replica that is in sync is there: it goes on, reads of what is damaged are refused",
+                "partition {}: damaged at offset {}, and no other in-sync replica is available; the replica"
+                        + " stays online, and reads of the damaged records are refused",
                 partition.name(),
                 damage.offset());
     }

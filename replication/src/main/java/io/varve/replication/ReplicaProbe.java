@@ -7,49 +7,53 @@ import io.varve.storage.Chunk;
 import io.varve.storage.LogId;
 
 /**
- * Sees everything that the replicas of a node do, at the moment when it happens: for a simulator, which checks it. A node has none. Called on the partition's
- * loop, but for {@link #startDecided}; changes nothing.
+ * Observes the actions of a node's replicas as they happen, so that the simulator can check them. A production node
+ * uses {@link #NONE}. Every event except {@link #startDecided} is reported on the partition's loop. An implementation
+ * must not modify what it observes.
  */
 public interface ReplicaProbe {
     ReplicaProbe NONE = new ReplicaProbe() {};
 
-    /** A simulator's windows are full all the time. */
+    /** Returns the leader's limits. The simulator lowers them so that they are reached often. */
     default LeaderSettings leaderSettings() {
         return LeaderSettings.DEFAULT;
     }
 
-    /** The first event. The replica is only to be looked at. */
+    /** Called first, when the replica is opened. The probe may only read the replica. */
     default void opened(Partition partition, Replica replica) {}
 
-    /** It takes and gives nothing more. */
+    /** Called when the replica is closed and serves no more reads or writes. */
     default void closed(Partition partition) {}
 
-    /** A message to a follower was refused, because too much waits. */
+    /** Called when a message to a follower was refused because the queue is full. */
     default void busy() {}
 
-    /** The link to a node holds too much. */
+    /** Called when the link to a node applies backpressure. */
     default void pressed(int node) {}
 
-    /** A turn that had something for it is over. */
+    /** Called at the end of a turn that had an event for this partition. */
     default void turnEnded(Partition partition) {}
 
-    /** The log is given a batch; {@link #staged} follows if it takes it. */
+    /** Called before a batch is staged. {@link #staged} follows if the log accepts it. */
     default void staging(LogId id, Chunk chunk) {}
 
     default void staged(LogId id) {}
 
-    /** The log will end at {@code endOffset}, or failed there: from now on what is above may be on the disk, or not. */
+    /**
+     * Called when the log is about to be truncated to {@code endOffset}, or has failed there. From now on, the records
+     * above it may or may not be on disk.
+     */
     default void cutting(LogId id, long endOffset) {}
 
-    /** It ends there. */
+    /** Called when the log has been truncated to {@code endOffset}. */
     default void cut(LogId id, long endOffset) {}
 
-    /** It has nothing any more, and goes on from {@code offset}. */
+    /** Called when the log has been reset: it is empty and continues at {@code offset}. */
     default void begunAnew(LogId id, long offset) {}
 
-    /** As leader, this node drops what is below {@code offset} (P37). */
+    /** Called when this node, as the leader, decides to delete the records below {@code offset} (P37). */
     default void startDecided(LogId id, long offset) {}
 
-    /** A log that had failed was recovered. */
+    /** Called when a failed log has been recovered. */
     default void reopened(LogId id) {}
 }

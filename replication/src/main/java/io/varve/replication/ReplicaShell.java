@@ -84,8 +84,8 @@ final class ReplicaShell extends LoopMember {
         runtime.probe().opened(partition, replica);
         loop.replicas().add(this);
         log.damage()
-                .ifPresent(damage -> replica.fail(
-                        new DamageException("the log is damaged at " + damage.offset() + ": " + damage.detail())));
+                .ifPresent(damage -> replica.fail(new DamageException(
+                        "the log is damaged at offset " + damage.offset() + ": " + damage.detail())));
         replica.tick(loop.nowNanos());
         touched();
     }
@@ -189,8 +189,8 @@ final class ReplicaShell extends LoopMember {
         CompletableFuture<Void> waiting = starting;
         starting = null;
         if (waiting != null) {
-            waiting.completeExceptionally(new IllegalStateException(
-                    "partition " + partition.name() + " does not lead: " + replica.role() + " " + replica.detail()));
+            waiting.completeExceptionally(new IllegalStateException("this node is not the leader of partition "
+                    + partition.name() + ": " + replica.role() + " " + replica.detail()));
         }
     }
 

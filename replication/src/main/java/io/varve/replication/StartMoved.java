@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
-/** Hears what became of a wish to move a log's start. One of both is called, once, on the partition's loop. */
+/**
+ * Receives the result of a request to advance the log start offset. Exactly one of the methods is called, once, on the
+ * partition's loop.
+ */
 public interface StartMoved {
-    /** @param logStartOffset the first offset that is served now */
+    /**
+     * Reports success.
+     *
+     * @param logStartOffset the first offset that is now served
+     */
     void moved(long logStartOffset);
 
     void refused(RejectReason reason, String sentence);

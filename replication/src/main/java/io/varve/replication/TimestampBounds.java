@@ -21,11 +21,11 @@ public record TimestampBounds(long beforeMaxMillis, long afterMaxMillis) {
         }
         if (ahead > afterMaxMillis) {
             return "timestamp " + timestampMillis + " is " + ahead
-                    + " ms ahead of this node's clock, message.timestamp.after.max.ms is " + afterMaxMillis;
+                    + " ms ahead of this node's clock, but message.timestamp.after.max.ms is " + afterMaxMillis;
         }
         if (-ahead > beforeMaxMillis) {
             return "timestamp " + timestampMillis + " is " + -ahead
-                    + " ms behind this node's clock, message.timestamp.before.max.ms is " + beforeMaxMillis;
+                    + " ms behind this node's clock, but message.timestamp.before.max.ms is " + beforeMaxMillis;
         }
         return null;
     }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * One partition on one node: the thread-safe handle {@link io.varve.replication.Partition}, the loops that own its state, and its readers. What is
- * decided about a partition is decided in {@link io.varve.replication.leader}; this package is the thin shell that gives it threads, a clock and a
- * log. Sees loops, record and storage; never gRPC.
+ * The runtime of a partition on one node: the thread-safe handle {@link io.varve.replication.Partition}, the loops that
+ * own its state, and its readers. The protocol's decisions are made in {@link io.varve.replication.replica},
+ * {@link io.varve.replication.leader} and {@link io.varve.replication.follower}; this package supplies them with
+ * threads, a clock and a log. It depends on the loop, record and storage modules, but not on gRPC.
  */
 @NullMarked
 package io.varve.replication;

@@ -195,7 +195,7 @@ class PartitionReaderTest {
             partition.read(new ReadRequest(0, 3, MUCH, WINDOW), current);
             get(follow(partition, 9));
             await().until(() -> current.ended() == RejectReason.NOT_LEADER_OR_FOLLOWER);
-            assertThat(current.endMessage()).contains("node 2 leads");
+            assertThat(current.endMessage()).contains("node 2 is the leader");
         }
     }
 

@@ -3,12 +3,12 @@ package io.varve.storage;
 
 import java.nio.ByteBuffer;
 
-/** Sees the headers of a run of batches, in offset order. */
+/** Receives the headers of consecutive batches, in offset order. */
 @FunctionalInterface
 public interface BatchVisitor {
     /**
-     * The header of one batch starts at {@code at} of {@code headers} (read it with the accessors of {@code BatchHeader}); what follows the header is
-     * not there. The buffer is valid during the call only.
+     * Receives one batch header, which starts at index {@code at} of {@code headers}. Read it with the accessors of
+     * {@code BatchHeader}; the batch's records are not available. The buffer is valid only during the call.
      */
     void visit(ByteBuffer headers, int at);
 }

@@ -69,13 +69,13 @@ public final class Chunk {
         int size = owned.readableBytes();
         if (size < BatchHeader.SIZE_BYTES || owned.nioBufferCount() != 1) {
             owned.release();
-            throw new IllegalArgumentException("a chunk of " + size + " bytes is no batch in one buffer");
+            throw new IllegalArgumentException("a chunk of " + size + " bytes is not a batch in a single buffer");
         }
         ByteBuffer bytes = owned.nioBuffer().slice();
         if (BatchHeader.sizeInBytes(bytes, 0) != size) {
             long said = BatchHeader.sizeInBytes(bytes, 0);
             owned.release();
-            throw new IllegalArgumentException("a chunk of " + size + " bytes holds a batch of " + said);
+            throw new IllegalArgumentException("a chunk of " + size + " bytes contains a batch of " + said + " bytes");
         }
         return new Chunk(owned, bytes);
     }
@@ -102,7 +102,7 @@ public final class Chunk {
                 || empty.producerId >= 0
                 || fromOffset <= empty.baseOffset
                 || fromOffset >= empty.endOffset()) {
-            throw new IllegalArgumentException(empty + " has no rest without records from " + fromOffset + " on");
+            throw new IllegalArgumentException(empty + " cannot be cut to an empty batch from offset " + fromOffset);
         }
         ByteBuffer rest = BatchThinner.empty(fromOffset, empty.endOffset(), empty.leaderEpoch, empty.maxTimestamp);
         Chunk chunk = of(UnpooledByteBufAllocator.DEFAULT
@@ -221,7 +221,7 @@ public final class Chunk {
         int before = REFERENCES.getAndIncrement(this);
         if (before <= 0) {
             REFERENCES.decrementAndGet(this);
-            throw new IllegalStateException("chunk at " + baseOffset + " was released already");
+            throw new IllegalStateException("chunk at " + baseOffset + " was already released");
         }
         return this;
     }
@@ -231,7 +231,7 @@ public final class Chunk {
         int left = REFERENCES.decrementAndGet(this);
         if (left < 0) {
             REFERENCES.incrementAndGet(this);
-            throw new IllegalStateException("chunk at " + baseOffset + " was released already");
+            throw new IllegalStateException("chunk at " + baseOffset + " was already released");
         }
         if (left > 0) {
             return;

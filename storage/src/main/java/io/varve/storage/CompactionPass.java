@@ -2,30 +2,34 @@
 package io.varve.storage;
 
 /**
- * One pass of compaction over one log, done in steps so that whoever runs it can wait in between: it notes the last offset of every key in what was not
- * compacted yet, as far as its map of keys reaches, then writes the segments from the log's start up to there anew without the records that a later one
- * of their key replaces. Offsets stay: what goes leaves an empty batch, or a batch with fewer records than offsets (I9).
+ * One compaction pass over one log. It runs in steps, so that the caller can throttle it. The pass first records the
+ * last offset of each key in the uncompacted part of the log, as far as its key map has room. It then rewrites the
+ * segments from the log's start up to that point, without the records that a later record of the same key supersedes.
+ * Offsets never change: removed records leave an empty batch, or a batch with fewer records than offsets (I9).
  *
- * <p>A segment is replaced by an atomic rename in turn with the log's writes; a crash at any point leaves the old one or the new one. Readers at work
- * are not disturbed. Whatever overtakes a pass (truncation, reset, failure of the log) ends it; the next one begins again.
+ * <p>A segment is replaced by an atomic rename that is serialized with the log's writes, so a crash leaves either the
+ * old or the new segment. Reads in progress are not affected. A truncation, reset or failure of the log ends the pass,
+ * and the next pass starts over.
  *
- * <p><i>confined to one thread at a time</i>, any but a loop: steps block on files
+ * <p><i>Confined to one thread at a time.</i> Steps block on file I/O, so they must not run on a loop.
  */
 public interface CompactionPass extends AutoCloseable {
     /**
-     * Works until about {@code maxBytes} were read and written.
+     * Runs the pass until about {@code maxBytes} have been read and written.
      *
-     * @param nowMillis the wall clock now
-     * @return the bytes read and written; 0 also while a replacement waits for the log's writes, so ask again a little later
+     * @param nowMillis the current wall-clock time
+     * @return the number of bytes read and written; 0 while a replacement waits for the log's writes, in which case the
+     *     caller should try again shortly
      */
     long step(long maxBytes, long nowMillis) throws LogException;
 
+    /** Returns whether the pass has finished. */
     boolean isDone();
 
-    /** What came of it so far. */
+    /** Returns the results so far. */
     CompactionReport report();
 
-    /** Ends the pass, finished or not. What was replaced stays so. Idempotent. */
+    /** Ends the pass, whether or not it has finished. Segments that were already replaced stay replaced. Idempotent. */
     @Override
     void close();
 }

@@ -18,8 +18,9 @@ public record CompactionRequest(long nowMillis, long highWatermark, long keyMapB
 
     public CompactionRequest {
         if (nowMillis < 0 || highWatermark < 0 || keyMapBytes < KEY_MAP_BYTES_MIN) {
-            throw new IllegalArgumentException("compaction at " + nowMillis + " below " + highWatermark + " with "
-                    + keyMapBytes + " bytes for keys, at least " + KEY_MAP_BYTES_MIN);
+            throw new IllegalArgumentException(
+                    "invalid compaction request: time " + nowMillis + ", high watermark " + highWatermark
+                            + ", key map of " + keyMapBytes + " bytes (the minimum is " + KEY_MAP_BYTES_MIN + ")");
         }
     }
 }

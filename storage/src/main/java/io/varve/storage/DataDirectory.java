@@ -12,36 +12,49 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * One data directory, held under a lock for as long as it is open: whose it is, which logs it has, and the few files they share.
+ * A storage directory: its identity, its logs and the files that they share. It is locked for as long as it is open.
  *
  * <pre>
- * meta.properties   cluster id, node id, directory id, format version
- * .lock             held by the process whose id is inside
- * catalogue         which logs exist: append-only
- * epochs            all epoch chains: append-only, durable before the first batch of an epoch is written
- * topics            names of the topics, written by the node for varve debug; nothing depends on it
- * checkpoints       high watermark, recovery point and log start of all logs: replaced as a whole
- * journal/NN.journal  what was flushed for many logs at once
- * logs/ID/BASE.log, .index, .timeindex, .producers, and damaged if it is
+ * meta.properties     cluster id, node id, directory id, format version
+ * .lock               locked by the process whose id it contains
+ * catalogue           the list of logs; append-only
+ * epochs              all epoch chains; append-only, durable before the first batch of an epoch is written
+ * topics              topic names, which the node writes for varve debug; nothing else depends on it
+ * checkpoints         high watermark, recovery point and log start offset of all logs; replaced as a whole
+ * journal/NN.journal  batches of many logs that were flushed together
+ * logs/ID/            BASE.log, .index, .timeindex and .producers, and the marker file damaged
  * </pre>
  *
- * <p>Open, delete, set aside, start afresh and close wait for tasks of the I/O pool, by {@link IoPool#await} only; nothing else waits for another thread. What is done
- * depends on the calls, the files and {@link DirectorySettings#clock}, on no other clock, chance or order of hashes: a run can be repeated.
+ * <p>Only {@link #open}, {@link #delete}, {@link #setAside}, {@link #startAfresh} and {@link #close} wait for another
+ * thread, and only through {@link IoPool#await}. Behaviour is deterministic: it depends on the calls, the files and
+ * {@link DirectorySettings#clock}, and not on other clocks, random numbers or hash order.
  *
- * <p><i>thread-safe</i>; every method but {@link #logs}, {@link #find}, {@link #identity} and {@link #failure} blocks on files
+ * <p><i>Thread-safe.</i> The methods block on file I/O, except for the accessors, such as {@link #logs}, {@link #find},
+ * {@link #identity} and {@link #failure}.
  */
 public interface DataDirectory extends AutoCloseable {
-    /** Makes {@code path} a data directory, creating it (0700) if need be; refuses (FOREIGN) one that already is one or is not empty. */
+    /**
+     * Formats {@code path} as a storage directory, and creates it with mode 0700 if it is missing.
+     *
+     * @throws LogException FOREIGN if the directory is already formatted or is not empty
+     */
     static void format(FileStore files, Path path, DirectoryIdentity identity) throws LogException {
         NewDirectory.format(files, path, identity);
     }
 
-    /** Whose directory it is, without taking the lock. NOT_FORMATTED, FOREIGN (newer version) or DAMAGED if that cannot be said. */
+    /**
+     * Reads the directory's identity without taking the lock.
+     *
+     * @throws LogException NOT_FORMATTED, DAMAGED, or FOREIGN if the format is newer than this release
+     */
     static DirectoryIdentity identify(FileStore files, Path path) throws LogException {
         return NewDirectory.identify(files, path);
     }
 
-    /** Takes the lock and recovers every log, several at a time on the settings' I/O pool. Damaged logs are there too and say so. */
+    /**
+     * Takes the lock and recovers the logs in parallel on the I/O pool of {@code settings}. A damaged log is opened
+     * too, and reports its {@link PartitionLog#damage}.
+     */
     static DataDirectory open(FileStore files, Path path, DirectorySettings settings) throws LogException {
         return OpenDirectory.open(files, path, settings);
     }
@@ -50,61 +63,71 @@ public interface DataDirectory extends AutoCloseable {
 
     Path path();
 
-    /** All logs at this moment, in order of their ids. */
+    /** Returns the current logs, ordered by id. */
     Map<LogId, PartitionLog> logs();
 
     Optional<PartitionLog> find(LogId id);
 
-    /** Durably notes a new log, empty and without a directory until its first append; an existing one is returned with the new settings. */
+    /**
+     * Durably registers a new, empty log, whose directory is created by its first append. If the log exists, it is
+     * returned with the new settings.
+     */
     PartitionLog create(LogId id, LogSettings settings) throws LogException;
 
-    /** The same for many, which share flushes. After a failure some of them may be there. */
+    /** Does what {@link #create} does for many logs, with shared flushes. After a failure, some of them may exist. */
     void createAll(Map<LogId, LogSettings> logs) throws LogException;
 
-    /** Durably forgets a log and deletes its files. Readers at work finish first. Unknown ids are ignored. */
+    /** Durably unregisters a log and deletes its files. Reads in progress finish first. An unknown id is ignored. */
     void delete(LogId id) throws LogException;
 
-    /** Sets a log aside that the metadata does not know: forgotten like a deleted one, its files kept under {@code ID.MILLIS.stray}. */
+    /** Unregisters a log that the metadata does not list, but keeps its files under {@code ID.MILLIS.stray}. */
     void setAside(LogId id) throws LogException;
 
     /**
-     * Begins a log anew, empty and at 0, whose files are damaged (P34): they are kept under {@code logs/ID.MILLIS.damaged}, with their mark. Whoever calls
-     * this has nobody left who uses the old one, and knows another copy. A crash on the way leaves a log that is still damaged, or the new one.
+     * Replaces a damaged log with an empty one that starts at offset 0 (P34). The old files and their damage marker are
+     * kept under {@code logs/ID.MILLIS.damaged}. The caller must have stopped using the old log, and must know that
+     * another replica has the records. A crash leaves either the damaged log or the new one.
      */
     PartitionLog startAfresh(LogId id) throws LogException;
 
-    /** Deletes damaged files that were set aside more than {@code age} ago, and the oldest beyond {@code most} logs; returns how many logs. */
+    /**
+     * Deletes the damaged logs that were moved aside more than {@code age} ago, and the oldest ones in excess of
+     * {@code most}. Returns the number of logs deleted.
+     */
     int deleteDamaged(Duration age, int most) throws LogException;
 
     /**
-     * Looks whether the files that all logs share still say what was written to them, and writes anew what does not.
+     * Verifies the files that all logs share, and rewrites any that are damaged.
      *
-     * @return names of those that were damaged
+     * @return the names of the files that were damaged
      */
     List<String> scrub() throws LogException;
 
-    /** Deletes what was set aside more than {@code age} ago; returns how many logs. */
+    /** Deletes the logs that {@link #setAside} moved more than {@code age} ago, and returns their number. */
     int deleteStrays(Duration age) throws LogException;
 
-    /** Writes the checkpoints of all logs, durably. Recovery begins at the recovery points of the last one. */
+    /** Durably writes the checkpoints of all logs. Recovery starts from the recovery points of the last checkpoint. */
     void checkpoint() throws LogException;
 
-    /** What the file system has left for this process. */
+    /** Returns the number of bytes that this process can still write to the file system. */
     long freeBytes() throws LogException;
 
-    /** Why the directory is offline: a flush has failed (P36) and every log of it with it. */
+    /**
+     * Returns why the directory is offline, or empty if it is online. A failed flush takes the directory and all its
+     * logs offline (P36).
+     */
     Optional<LogException> failure();
 
-    /** Sets who hears, once, on an I/O thread, that the directory went offline. */
+    /** Sets the listener that is called once, on an I/O thread, when the directory goes offline. */
     void onOffline(Consumer<LogException> listener);
 
     /**
-     * Releases what is staged and touches no file: the memory of a simulated process that died. Only on a stepwise pool, whose steps are dropped with it.
-     * Nothing that is under way ever completes.
+     * Releases the staged chunks without touching any file, to simulate the death of the process. Operations in flight
+     * never complete. Use it only with a stepwise pool, whose pending steps must be dropped too.
      */
     void abandon();
 
-    /** Writes and flushes what is staged, checkpoints and unlocks. Idempotent. */
+    /** Writes and flushes the staged chunks, writes a checkpoint and releases the lock. Idempotent. */
     @Override
     void close() throws LogException;
 }

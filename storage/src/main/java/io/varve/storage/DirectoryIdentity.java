@@ -33,7 +33,7 @@ public record DirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId, in
     public static UUID parseId(String text) {
         byte[] bytes = Base64.getUrlDecoder().decode(text);
         if (bytes.length != 2 * Long.BYTES) {
-            throw new IllegalArgumentException("not an id: " + text);
+            throw new IllegalArgumentException("\"" + text + "\" is not a valid id");
         }
         ByteBuffer buffer = ByteBuffer.wrap(bytes);
         return new UUID(buffer.getLong(), buffer.getLong());

@@ -5,49 +5,52 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Where logs write, flush and recover. One task per log at a time.
+ * Runs the tasks that write, flush and recover logs. Each log has at most one task at a time.
  *
- * <p>A pool of threads ({@link #of}) gets tasks of many steps: a group is written and flushed without another hop. A {@link #stepwise} pool gets every
- * step as a task of its own and may let time pass, or the process die, between any two: then a group is written, reported as written, flushed later and
- * reported as flushed, and what is staged meanwhile waits.
+ * <p>On a thread pool ({@link #of}), a task runs many steps, so a group of batches is written and flushed without a
+ * thread switch. A {@link #stepwise} pool receives each step as a separate task, and may let time pass or the process
+ * die between any two. A group is then written and reported as written in one step, and flushed and reported as flushed
+ * in a later one. Chunks that are staged in between wait.
  *
- * <p><i>thread-safe</i> unless it is stepwise: then it and all logs on it are confined to one thread
+ * <p><i>Thread-safe</i> unless it is stepwise. A stepwise pool and all its logs are confined to one thread.
  */
 public interface IoPool {
-    /** What a task does first; in a stepwise pool, all that it does. */
+    /** The first step of a task. In a stepwise pool, it is the task's only step. */
     enum Step {
-        /** Recovers one log: when the directory is opened, or a log reopened. */
+        /** Recovers one log, when the directory is opened or the log is reopened. */
         OPEN,
-        /** Makes the beginning of an epoch durable. */
+        /** Makes the start of a leader epoch durable. */
         EPOCH,
-        /** Writes one group. Rolls, too, if a segment is full: then it has flushed that one. */
+        /** Writes one group of batches. If a segment is full, it also flushes that segment and rolls. */
         WRITE,
-        /** Flushes what was written. */
+        /** Flushes what has been written. */
         FLUSH,
-        /** Truncates, resets, rolls, moves the log's start, closes. */
+        /** Truncates, resets, rolls or closes a log, or advances its start offset. */
         CHANGE,
-        /** Removes files that nobody uses any more. */
+        /** Deletes files that are no longer in use. */
         DELETE
     }
 
+    /** Submits a task that begins with {@code step}. */
     void execute(Step step, Runnable task);
 
-    /** Whether a task ends after one step. Constant. */
+    /** Returns whether a task ends after one step. The result never changes. */
     default boolean stepwise() {
         return false;
     }
 
     /**
-     * Waits for a result of tasks of this pool: {@link DataDirectory}'s open, delete, set aside, start afresh and close do. No other call waits for a task. A stepwise
-     * pool runs its tasks here until the result is there.
+     * Waits for a result that this pool's tasks produce. Only {@link DataDirectory}'s {@code open}, {@code delete},
+     * {@code setAside}, {@code startAfresh} and {@code close} call it. A stepwise pool runs its tasks on the calling
+     * thread until the result is available.
      *
-     * @throws java.util.concurrent.CompletionException as {@link CompletableFuture#join}
+     * @throws java.util.concurrent.CompletionException as {@link CompletableFuture#join} does
      */
     default <T> T await(CompletableFuture<T> result) {
         return result.join();
     }
 
-    /** A pool of threads, or one that runs each task at once on the thread that brings it. */
+    /** Returns a pool that runs its tasks on {@code executor}, which may be a thread pool or a direct executor. */
     static IoPool of(Executor executor) {
         return (step, task) -> executor.execute(task);
     }

@@ -20,12 +20,12 @@ public record LogId(UUID topicId, int partition) implements Comparable<LogId> {
     /** The inverse of {@link #toString()}; throws {@link IllegalArgumentException} for any other text. */
     public static LogId parse(String text) {
         if (text.length() < ID_CHARS + 2 || text.charAt(ID_CHARS) != '-') {
-            throw new IllegalArgumentException("not a log's name: " + text);
+            throw new IllegalArgumentException("\"" + text + "\" is not a valid log name");
         }
         LogId parsed = new LogId(
                 DirectoryIdentity.parseId(text.substring(0, ID_CHARS)), Integer.parseInt(text.substring(ID_CHARS + 1)));
         if (!parsed.toString().equals(text)) { // refuses "+1", "01" and stray bits in the last character
-            throw new IllegalArgumentException("not a log's name: " + text);
+            throw new IllegalArgumentException("\"" + text + "\" is not a valid log name");
         }
         return parsed;
     }

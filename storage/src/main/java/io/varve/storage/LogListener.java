@@ -2,11 +2,11 @@
 package io.varve.storage;
 
 /**
- * Hears what became of the staged chunks of one log. Called on an I/O thread, one call at a time per log, in order; an implementation posts to
- * its partition loop and returns: it must neither block nor throw.
+ * Receives the progress of one log's staged chunks. It is called on an I/O thread, one call at a time per log, in
+ * order. An implementation must only post to its partition loop: it must not block or throw.
  */
 public interface LogListener {
-    /** Hears nothing. */
+    /** Ignores every event. */
     LogListener NONE = new LogListener() {
         @Override
         public void onProgress(long writtenEndOffset, long flushedEndOffset) {}
@@ -16,24 +16,29 @@ public interface LogListener {
     };
 
     /**
-     * Everything below {@code writtenEndOffset} was handed to the kernel, everything below {@code flushedEndOffset} is on disk. Neither ever falls
-     * but by a truncation. Invariant: flushedEndOffset <= writtenEndOffset.
+     * Reports that all records below {@code writtenEndOffset} have been handed to the kernel, and that all below
+     * {@code flushedEndOffset} are on disk. Only a truncation lowers these offsets, and
+     * {@code flushedEndOffset <= writtenEndOffset}.
      */
     void onProgress(long writtenEndOffset, long flushedEndOffset);
 
     /**
-     * The log has failed: what was staged beyond {@code writtenEndOffset} is dropped (its bytes may be on disk in part, and a restart may find whole
-     * batches of it), and the log refuses {@link PartitionLog#stage} until {@link PartitionLog#reopen()}. A leader resigns. Both
-     * offsets are certain. Called once per failure; no progress follows before a reopen.
+     * Reports that the log has failed, so a leader must resign. Both offsets are exact. Chunks staged beyond
+     * {@code writtenEndOffset} are dropped, although some of their bytes may be on disk and a restart may find whole
+     * batches of them. The log refuses {@link PartitionLog#stage} and reports no progress until
+     * {@link PartitionLog#reopen()}. Called once per failure.
      */
     void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset);
 
     /**
-     * A read or the scrub found bytes wrong that were once durable (P34), and they are so. The log goes on; whoever can do without it calls
-     * {@link PartitionLog#markDamaged}. May come again for the same place.
+     * Reports confirmed damage that a read or the scrub found in data that had been durable (P34). The log stays in
+     * service unless the listener calls {@link PartitionLog#markDamaged}. The same damage may be reported again.
      */
     default void onDamageFound(Damage damage) {}
 
-    /** A new segment begins at {@code baseOffset}: a good moment for a producer snapshot (P41), written from another thread. */
+    /**
+     * Reports that a new segment begins at {@code baseOffset}. This is a good time to write a producer snapshot (P41),
+     * from another thread.
+     */
     default void onRoll(long baseOffset) {}
 }

@@ -9,217 +9,266 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The log of one partition on this node's disk.
+ * The log of one partition on this node's disk. Its methods fall into three groups.
  *
- * <p>Three sides, three threading rules. <b>Loop side</b>: {@link #stage}, {@link #assignEpoch} and the staged positions belong to the one loop that
- * owns the partition, and never block. <b>Cold side</b>: reads block on files; any thread but a loop may call them, also while the log is written,
- * rolled, shortened or cleaned. <b>Changes</b> return a future: they run on the I/O pool in turn with the log's writes, in the order of their calls,
- * and complete there; a failed one completes with a {@link LogException}.
+ * <ul>
+ *   <li><b>Loop side.</b> Only the loop that owns the partition may call {@link #stage}, {@link #assignEpoch} and
+ *       {@link #stagedEndOffset}. They never block.
+ *   <li><b>Cold side.</b> Reads block on file I/O, so any thread except a loop may call them. They may run while the
+ *       log is written, rolled, truncated or cleaned.
+ *   <li><b>Changes.</b> These methods return a future. They run on the I/O pool in call order, serialized with the
+ *       log's writes, and complete there. A failed change completes with a {@link LogException}.
+ * </ul>
  *
- * <p>Invariants (checked): logStartOffset <= flushedEndOffset <= writtenEndOffset <= stagedEndOffset; offsets are dense (I9).
+ * <p>The log checks that {@code logStartOffset <= flushedEndOffset <= writtenEndOffset <= stagedEndOffset} and that
+ * offsets are dense (I9).
  *
- * <p><i>thread-safe</i> but for the loop side
+ * <p><i>Thread-safe</i>, except for the loop side.
  */
 public interface PartitionLog {
     LogId id();
 
     LogSettings settings();
 
-    /** Takes over new settings for what is written from now on. The durability must stay what it was. */
+    /** Applies new settings to subsequent writes. The durability must not change. */
     void configure(LogSettings settings);
 
-    /** Sets who hears of progress; what happened before is not repeated, so read the positions after this. */
+    /** Sets the listener. Earlier progress is not replayed, so read the offsets after this call. */
     void attach(LogListener listener);
 
     // ---- loop side
 
     /**
-     * Hands over one batch to be written, consuming one reference of {@code chunk} whatever happens. Its base offset must be {@link #stagedEndOffset()}
-     * and its leader epoch the current one or a higher one (which is then assigned from its base offset on); everything else is a broken invariant
-     * and throws {@link IllegalStateException}. The bytes are read until progress covers them and must not change from now on.
+     * Queues one batch for writing. It always consumes one reference of {@code chunk}. The log reads the bytes until it
+     * has reported progress past them, and they must not change after this call.
      *
-     * @return false if the log has failed, is damaged or closed: the chunk was released and nothing will happen to it
+     * @param chunk a batch whose base offset is {@link #stagedEndOffset()} and whose leader epoch is the current one or
+     *     higher; a higher epoch starts at the base offset
+     * @return false if the log has failed, is damaged or is closed; the chunk is then released and never written
+     * @throws IllegalStateException if the base offset or the leader epoch is wrong
      */
     boolean stage(Chunk chunk);
 
     /**
-     * Begins a leader epoch at {@code startOffset}, which must be {@link #stagedEndOffset()}. The entry is durable before any batch of the epoch is
-     * written. Epochs only grow (I8); the current epoch again is ignored.
+     * Starts a leader epoch at {@code startOffset}, which must be {@link #stagedEndOffset()}. The entry is durable
+     * before any batch of the epoch is written. Epochs only increase (I8), and assigning the current epoch again has no
+     * effect.
      */
     void assignEpoch(int leaderEpoch, long startOffset);
 
-    /** Where the next staged chunk must begin. */
+    /** Returns the offset at which the next staged chunk must begin. */
     long stagedEndOffset();
 
-    /** Bytes staged and not yet written, and flushed if the log is {@code flushed}: what back-pressure looks at. Any thread may ask. */
+    /**
+     * Returns the staged bytes that are not yet written or, with durability {@code flushed}, not yet flushed.
+     * Backpressure is based on this number. Any thread may call it.
+     */
     long stagedBytes();
 
     // ---- positions, any thread, never blocking
 
     /**
-     * Above this offset no record that deletes a key was removed by compaction, here or where this log was copied from. Whoever has less than this of
-     * the log may have missed a deletion for good, and begins anew rather than go on.
+     * Returns the offset above which compaction has removed no tombstone, either here or in the log that this one was
+     * copied from. A follower whose log ends below it may have missed a deletion, so it must be reset.
      */
     long tombstoneHorizon();
 
-    /** The first offset that is served. */
+    /** Returns the first offset that is served. */
     long logStartOffset();
 
-    /** A log start offset that is known to survive a power loss; at most {@link #logStartOffset()}. */
+    /** Returns a log start offset that is known to survive a power loss. It is at most {@link #logStartOffset()}. */
     long durableStartOffset();
 
+    /** Returns the offset below which all records have been handed to the kernel. */
     long writtenEndOffset();
 
+    /** Returns the offset below which all records are on disk. */
     long flushedEndOffset();
 
-    /** Bytes of all segments. */
+    /** Returns the total size of the segments. */
     long sizeBytes();
 
     /**
-     * The chain of leader epochs as of {@link #stagedEndOffset}, oldest first; epochs without a record are left out but for the last. An immutable list,
-     * and no copy: it may be asked for with every append.
+     * Returns the leader epochs up to {@link #stagedEndOffset}, oldest first. Epochs without records are omitted,
+     * except for the last. The list is immutable and is not copied, so it is cheap enough to get for every append.
      */
     List<EpochEntry> epochChain();
 
-    /** The epoch of the record at {@code offset}, or the last one for offsets from the end on; 0 below the chain's first link. */
+    /**
+     * Returns the leader epoch of the record at {@code offset}. That is the last epoch for an offset at or beyond the
+     * end, and 0 for an offset below the first epoch.
+     */
     int epochAt(long offset);
 
-    /** The newest epoch of the chain, 0 if it has none. */
+    /** Returns the newest leader epoch, or 0 if there is none. */
     int lastEpoch();
 
     /**
-     * Set when recovery found wrong bytes that it must not cut (P34), or {@link #markDamaged} was called, also before a restart: the log takes no
-     * appends and every read is refused as DAMAGED.
+     * Returns the damage that took the log out of service, if any: recovery found corrupt bytes that it must not
+     * truncate (P34), or {@link #markDamaged} was called, possibly before a restart. A damaged log accepts no appends
+     * and fails every read with DAMAGED.
      */
     Optional<Damage> damage();
 
-    /** Why the log refuses {@link #stage} at the moment; cleared by {@link #reopen()}. */
+    /** Returns the failure because of which the log refuses {@link #stage}, if any. {@link #reopen()} clears it. */
     Optional<LogException> failure();
 
-    /** The high watermark that the next {@link DataDirectory#checkpoint()} writes; only ever lowered by truncation. */
+    /** Sets the high watermark that the next {@link DataDirectory#checkpoint()} writes. Only a truncation lowers it. */
     void checkpointHighWatermark(long highWatermark);
 
-    /** The last value given, or the one found on disk when the log was opened (the log's start if there was none). */
+    /**
+     * Returns the last high watermark that was set. Initially it is the checkpointed one, or the log start offset if
+     * there is no checkpoint.
+     */
     long highWatermarkCheckpoint();
 
     // ---- cold side
 
     /**
-     * Whole batches from the one that holds {@code offset}, as many as fit into {@code maxBytes} and end at or below {@code endOffsetExclusive}; the
-     * first one even when it is larger. Every batch's CRC, density and epoch are checked. The first batch may begin below {@code offset}.
+     * Reads whole batches, starting with the one that contains {@code offset}, which may begin below it. It returns as
+     * many batches as fit into {@code maxBytes} and end at or below {@code endOffsetExclusive}; the first batch is
+     * returned even if it is larger. The CRC, offsets and epoch of every batch are verified.
      *
-     * @return a new buffer of the allocator, owned by the caller; empty if {@code offset} is at {@code endOffsetExclusive} or beyond
-     * @throws LogException OUT_OF_RANGE below {@link #logStartOffset()} or above {@link #writtenEndOffset()}; DAMAGED; IO; CLOSED
+     * @return a new buffer from the allocator, which the caller owns; it is empty if {@code offset} is at or beyond
+     *     {@code endOffsetExclusive}
+     * @throws LogException OUT_OF_RANGE if {@code offset} is below {@link #logStartOffset()} or above
+     *     {@link #writtenEndOffset()}; otherwise DAMAGED, IO or CLOSED
      */
     ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator) throws LogException;
 
     /**
-     * The first record below {@code endOffset}, and not below the log's start, whose timestamp is {@code timestampMillis} or later; timestamps need not
-     * be in order.
+     * Returns the first record between the log start offset and {@code endOffset} whose timestamp is
+     * {@code timestampMillis} or later. The log's timestamps need not be in order.
      */
     Optional<TimestampOffset> offsetForTimestamp(long timestampMillis, long endOffset) throws LogException;
 
-    /** Shows the header of every written batch that ends above {@code fromOffset}, in order: what the producer state is rebuilt from (P41). */
+    /**
+     * Visits, in order, the header of every written batch that ends above {@code fromOffset}. The producer state is
+     * rebuilt from these headers (P41).
+     */
     void replayBatches(long fromOffset, BatchVisitor visitor) throws LogException;
 
-    /** The same of those batches only that end at or below {@code endOffset}. */
+    /** Visits the headers of the batches that end above {@code fromOffset} and at or below {@code endOffset}. */
     void replayBatches(long fromOffset, long endOffset, BatchVisitor visitor) throws LogException;
 
     /**
-     * How far a scrub came.
+     * The progress of a scrub.
      *
-     * @param nextOffset where it goes on
-     * @param bytes that were read of batches
-     * @param repaired indexes that were damaged and are built anew
-     * @param finished whether everything that is sealed was looked at
+     * @param nextOffset the offset at which the next call should continue
+     * @param bytes the number of batch bytes that were read
+     * @param repaired the number of damaged indexes that were rebuilt
+     * @param finished whether all sealed segments have been checked
      */
     record Scrubbed(long nextOffset, long bytes, int repaired, boolean finished) {}
 
     /**
-     * Checks about {@code maxBytes} of what is sealed, from {@code fromOffset} on (0 at first): batches, and what can be built from them, which is built anew
-     * if it is damaged. Wrong batches are DAMAGED as in {@link #read}, and the listener hears of them.
+     * Verifies about {@code maxBytes} of the sealed segments, starting at {@code fromOffset} (0 for the first call).
+     * Damaged files that can be derived from the batches are rebuilt.
+     *
+     * @throws LogException DAMAGED if a batch is corrupt, as {@link #read} does; the listener is notified too
      */
     Scrubbed scrub(long fromOffset, int maxBytes) throws LogException;
 
-    /** The newest intact snapshot at or below the log's end. */
+    /** Returns the newest intact producer snapshot at or below the log end offset. */
     default Optional<ProducerSnapshot> latestProducerSnapshot() throws LogException {
         return producerSnapshot(Long.MAX_VALUE);
     }
 
-    /** The newest intact snapshot at or below {@code endOffset} and the log's end. */
+    /** Returns the newest intact producer snapshot at or below both {@code endOffset} and the log end offset. */
     Optional<ProducerSnapshot> producerSnapshot(long endOffset) throws LogException;
 
-    /** Throws DAMAGED if the snapshot at the log's start cannot be read: no replay gives what it knew (P34, P41). */
+    /**
+     * Verifies the producer snapshot at the log start offset, which no replay can rebuild (P34, P41).
+     *
+     * @throws LogException DAMAGED if it cannot be read
+     */
     void checkProducersAtStart() throws LogException;
 
     /**
-     * Durably keeps the producer state as of {@code endOffset}, and forgets the ones no longer needed: what stays is the newest at or below the log's start,
-     * from which a replica can begin anew, the newest that no truncation can take, and everything above.
+     * Durably stores the producer state as of {@code endOffset}, and deletes obsolete snapshots. It keeps the newest
+     * snapshot at or below the log start offset, from which a replica can be rebuilt, the newest one that no truncation
+     * can remove, and all later ones.
      */
     void writeProducerSnapshot(long endOffset, ByteBuffer state) throws LogException;
 
     /**
-     * Where retention wants the log to begin, at most at {@code highWatermark} (P37, I25) and never before {@link #logStartOffset()}. By age: after the last
-     * batch of those at the beginning whose newest record is older than {@link LogSettings#retentionMillis}, in whatever segment; batches without a
-     * timestamp go with the next ones that have one. By size: whole segments, not the last one.
+     * Returns the log start offset that retention calls for. It is at least {@link #logStartOffset()}, and retention
+     * never deletes records at or above {@code highWatermark} (P37, I25).
      *
-     * @param nowMillis by a clock that may be trusted not to jump ahead, see {@link RetentionClock}
+     * <p>Time-based retention removes the leading batches whose newest record is older than
+     * {@link LogSettings#retentionMillis}, regardless of segment boundaries. A batch without a timestamp expires with
+     * the next batch that has one. Size-based retention removes whole segments, but never the active one.
+     *
+     * @param nowMillis the time from a clock that does not jump ahead; see {@link RetentionClock}
      */
     long retentionStart(long nowMillis, long highWatermark) throws LogException;
 
     /**
-     * Begins a pass of compaction if one is due, and none is under way: see {@link LogSettings#compaction}. Below the high watermark and in sealed
-     * segments only. Close it. May block on files.
+     * Starts a compaction pass if one is due according to {@link LogSettings#compaction} and none is running. The pass
+     * covers only sealed segments below the high watermark. The caller must close it. This method may block on file
+     * I/O.
      */
     Optional<CompactionPass> compaction(CompactionRequest request);
 
     // ---- changes, in turn with writes
 
-    /** fdatasync of everything written so far, for logs of durability {@code written}; cheap when there is nothing to do. */
+    /**
+     * Flushes (fdatasync) everything written so far, for logs with durability {@code written}. It is cheap if there is
+     * nothing to flush.
+     */
     CompletableFuture<Void> flush();
 
-    /** Begins a new segment, unless the current one is empty. */
+    /** Starts a new segment, unless the active segment is empty. */
     CompletableFuture<Void> roll();
 
     /**
-     * Removes everything from {@code offset} on, from the whole batch that holds it if it is inside one (P10): batches, index entries, epochs, newer
-     * producer snapshots; high watermark and recovery point fall with it, durably first. Nothing may be staged. Completes with the new end.
+     * Removes all records from {@code offset} on, including the whole batch that contains it (P10), along with their
+     * index entries, epochs and producer snapshots. The high watermark and the recovery point are lowered durably
+     * first. No chunk may be staged. Completes with the new log end offset.
      */
     CompletableFuture<Long> truncateTo(long offset);
 
     /**
-     * Drops everything and begins anew at {@code offset}, which may be any (P8): start, end and high watermark are there, epochs and producer snapshots are
-     * gone. Nothing may be staged. Completes with {@code offset}. A crash on the way leaves the old log with a high watermark of its start, an empty log
-     * at the old start, or the new one.
+     * Deletes all records, epochs and producer snapshots, and sets the log start offset, the log end offset and the
+     * high watermark to {@code offset}, which may be any offset (P8). No chunk may be staged. Completes with
+     * {@code offset}.
+     *
+     * <p>A crash leaves one of three states: the old log with its high watermark at its start, an empty log at the old
+     * start, or the new log.
      */
     CompletableFuture<Long> resetTo(long offset);
 
     /**
-     * Moves the log's start to min(offset, highWatermark), durably and never back (P37), and deletes segments that lie below it. Completes with the
-     * start, which may lie inside of a batch.
+     * Durably advances the log start offset to the lower of {@code offset} and {@code highWatermark}, and deletes the
+     * segments below it. The start never moves back (P37). Completes with the new start, which may be inside a batch.
      */
     CompletableFuture<Long> advanceLogStart(long offset, long highWatermark);
 
-    /** The same, but durable only with the next checkpoint, or when a segment goes: for whoever would find the same start again. */
+    /**
+     * Does what {@link #advanceLogStart} does, but the new start becomes durable only with the next checkpoint or when
+     * a segment is deleted. Use it when the same start would be computed again after a crash.
+     */
     CompletableFuture<Long> expireBelow(long offset, long highWatermark);
 
     /**
-     * What is due from time to time: rolls the last segment if its first record was seen at least {@link LogSettings#segmentAge} ago, and closes files
-     * that nobody has read since the last call.
+     * Performs periodic maintenance. It rolls the active segment if its first record was seen at least
+     * {@link LogSettings#segmentAge} ago, and closes the files that have not been read since the previous call.
      *
-     * @param monotonicNanos of a clock that never jumps, of any origin
+     * @param monotonicNanos the time from a monotonic clock with any origin
      */
     CompletableFuture<Void> tidy(long monotonicNanos);
 
     /**
-     * Takes the log out of service because it is damaged (P34), durably: the next start knows it, too. Nothing is cut. What is staged is dropped without
-     * a word. Completes when the mark is durable; if that fails, the log is out of service all the same.
+     * Takes the log out of service and durably marks it as damaged (P34), so that it is still marked after a restart.
+     * Nothing is truncated, and staged chunks are dropped without notifying the listener. Completes when the marker is
+     * durable. The log is out of service even if writing the marker fails.
      */
     CompletableFuture<Void> markDamaged(String detail);
 
     /**
-     * Recovers a failed log in place, keeping at least everything that was reported as written. Completes with the log's end, from which staging goes
-     * on. Refused (IO) after a failed flush: only opening the directory anew proves what the disk holds (P36).
+     * Recovers a failed log in place, keeping at least everything that was reported as written. Completes with the log
+     * end offset, at which staging continues. After a failed flush it fails with IO, because only reopening the
+     * directory can establish what is on disk (P36).
      */
     CompletableFuture<Long> reopen();
 }

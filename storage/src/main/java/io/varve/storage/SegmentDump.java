@@ -65,7 +65,7 @@ public final class SegmentDump {
                 visitor.accept(dump.next());
             }
         } catch (IOException e) {
-            throw LogException.of(segment + ": reading it", e);
+            throw LogException.of(segment + ": reading", e);
         }
     }
 
@@ -79,7 +79,7 @@ public final class SegmentDump {
         if (read < BatchHeader.SIZE_BYTES || size < BatchHeader.SIZE_BYTES || size > left) {
             String why = header.getInt(BatchHeader.LENGTH_AT) == 0
                     ? "a length of zero ends the log; " + left + " bytes follow"
-                    : "no batch: a size of " + size + ", " + left + " bytes are left";
+                    : "no valid batch: the declared size is " + size + ", and " + left + " bytes remain";
             return batch(header, left, Optional.of(why));
         }
         return batch(header, size, check(header, (int) size));
@@ -100,7 +100,7 @@ public final class SegmentDump {
         long baseOffset = BatchHeader.baseOffset(header, 0);
         return expectedOffset == NO_OFFSET || baseOffset == expectedOffset
                 ? Optional.empty()
-                : Optional.of("offset " + baseOffset + ", expected " + expectedOffset);
+                : Optional.of("the batch has offset " + baseOffset + ", expected " + expectedOffset);
     }
 
     private Batch batch(ByteBuffer header, long size, Optional<String> problem) {

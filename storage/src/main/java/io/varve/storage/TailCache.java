@@ -56,7 +56,7 @@ public final class TailCache implements AutoCloseable {
         while (sizeBytes > limitBytes) {
             @Nullable LogTail oldest = additions.poll();
             if (oldest == null) {
-                throw new IllegalStateException("tail cache counts " + sizeBytes + " bytes without a chunk");
+                throw new IllegalStateException("the tail cache counts " + sizeBytes + " bytes but has no chunk");
             }
             oldest.evictOldest();
         }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The commit log on disk: data directories, partition logs, the chunks that go into them and the cache of their tails. Knows no network and no
- * cluster; depends on {@code io.varve.record} and Netty's buffers. The packages below are its inside, but for {@code file} (the file system port) and
- * {@code testkit} (its simulated twin).
+ * The commit log on disk: storage directories, partition logs, the chunks that are appended to them, and the cache of
+ * their tails. This module contains no network or cluster logic, and depends on {@code io.varve.record} and Netty's
+ * buffers. The subpackages implement it; {@code file} (the file system interface) and {@code testkit} (its simulated
+ * implementation) are meant for other modules too.
  */
 @NullMarked
 package io.varve.storage;

@@ -137,7 +137,7 @@ class DamageTest {
                 assertThat(logged.list.get(0).getFormattedMessage())
                         .as(what)
                         .containsAnyOf(
-                                "cut at offset " + firstBad + ", it seemed to go on to offset ",
+                                "truncated at offset " + firstBad + ", although batch headers continued to offset ",
                                 "ends at offset " + firstBad
                                         + ";"); // where the cut leaves a zero or two of a base offset
             }
@@ -267,7 +267,7 @@ class DamageTest {
         PartitionLog log = open(files);
         assertThat(log.writtenEndOffset()).isEqualTo(records.size());
         assertThat(files.contents(last)).hasSize(withZeros.length - 4096);
-        assertThat(logged.list.get(0).getFormattedMessage()).contains("4096 zero bytes cut");
+        assertThat(logged.list.get(0).getFormattedMessage()).contains("truncated 4096 zero bytes");
     }
 
     @Test

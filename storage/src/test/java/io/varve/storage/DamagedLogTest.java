@@ -93,7 +93,7 @@ class DamagedLogTest {
     void shouldSayNothingOfWhatReaderOnlySawOnTheWay() throws Exception {
         flipFirstBatch();
         log.advanceLogStart(2, 4).join();
-        assertThatThrownBy(() -> log.read(0, 100, 100, Batches.MEMORY)).hasMessageContaining("not in");
+        assertThatThrownBy(() -> log.read(0, 100, 100, Batches.MEMORY)).hasMessageContaining("outside the range");
         assertThat(found).isEmpty();
     }
 

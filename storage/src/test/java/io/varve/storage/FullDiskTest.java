@@ -106,7 +106,7 @@ class FullDiskTest {
                 .isInstanceOfSatisfying(
                         LogException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DISK_FULL));
         assertThatThrownBy(() -> pool.directly(() -> directory.create(Directories.LOG, SETTINGS)))
-                .hasMessageContaining("on its way out");
+                .hasMessageContaining("is being removed");
 
         files.setCapacityBytes(Long.MAX_VALUE);
         delete(Directories.LOG);

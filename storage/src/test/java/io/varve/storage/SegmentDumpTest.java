@@ -55,7 +55,7 @@ class SegmentDumpTest {
         long second = dump().get(1).position();
         files.flipBit(SEGMENT, 8 * (second + 8) + 3);
         assertThat(dump()).hasSize(2);
-        assertThat(dump().get(1).problem().orElseThrow()).startsWith("no batch");
+        assertThat(dump().get(1).problem().orElseThrow()).startsWith("no valid batch");
         files.cut(SEGMENT, second + 5);
         assertThat(dump()).hasSize(2);
     }

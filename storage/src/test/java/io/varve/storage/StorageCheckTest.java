@@ -80,7 +80,7 @@ class StorageCheckTest {
         log.advanceLogStart(24, 24).join();
         files.flipBit(FOLDER.resolve("00000000000000000024.producers"), 300);
         assertThat(findings(Directories.ROOT))
-                .anyMatch(f -> f.severity() == Severity.DAMAGED && f.problem().contains("are gone"));
+                .anyMatch(f -> f.severity() == Severity.DAMAGED && f.problem().contains("have been deleted"));
     }
 
     @Test
@@ -95,7 +95,8 @@ class StorageCheckTest {
         assertThat(findings(Directories.ROOT)).anyMatch(f -> f.severity() == Severity.DAMAGED && f.offset() == 22);
         files.delete(LAST);
         assertThat(findings(Directories.ROOT))
-                .anyMatch(f -> f.severity() == Severity.DAMAGED && f.problem().contains("it was durable to 24"));
+                .anyMatch(f ->
+                        f.severity() == Severity.DAMAGED && f.problem().contains("it was durable up to offset 24"));
     }
 
     @Test
@@ -105,6 +106,6 @@ class StorageCheckTest {
         assertThat(findings(FOLDER).get(0).problem()).contains("bad CRC");
         files.delete(FOLDER.resolve("00000000000000000010.log"));
         assertThat(findings(FOLDER)).anyMatch(f -> f.problem().contains("the next segment begins at 20"));
-        assertThatThrownBy(() -> findings(Path.of("/nowhere"))).hasMessageContaining("no directory");
+        assertThatThrownBy(() -> findings(Path.of("/nowhere"))).hasMessageContaining("not a directory");
     }
 }

@@ -4,49 +4,56 @@ package io.varve.loop;
 import java.util.function.Consumer;
 
 /**
- * Runs events one after the other, those of each thread in its order: in a node on a thread of its own, in the simulator in virtual time. What lives on a
- * loop needs no lock, and must not wait for anything.
+ * An event loop, which runs one event at a time. Events that one thread submits run in the order of submission. A node
+ * runs each loop on its own thread, and the simulator runs it in virtual time. State that is confined to a loop needs
+ * no lock, and an event must never block.
  *
- * <p>Events run in turns. After each turn that had any, whoever opened the loop may act once for all of them.
+ * <p>Events run in batches called turns. After each turn that ran an event, the loop calls its end-of-turn callback
+ * once.
  *
- * <p><i>Thread-safe</i>, but for what is said to be for events only.
+ * <p><i>Thread-safe</i>, except for the methods that only an event may call.
  */
 public interface Loop extends AutoCloseable {
-    /** Opens loops. */
+    /** Creates loops. */
     interface Factory {
         /**
+         * Creates and starts a loop.
+         *
          * @param endOfTurn runs on the loop after the events of each turn
-         * @param onFailure hears, on the loop, what an event or the end of a turn has thrown; the loop goes on
+         * @param onFailure receives, on the loop, anything that an event or {@code endOfTurn} throws; the loop keeps
+         *     running
          */
         Loop open(String name, Runnable endOfTurn, Consumer<Throwable> onFailure);
 
-        /** For what lives there and catches its own. */
+        /** Creates and starts a loop without a failure callback, for components that catch their own exceptions. */
         default Loop open(String name, Runnable endOfTurn) {
             return open(name, endOfTurn, failure -> {});
         }
     }
 
-    /** Brings an event that must not be lost. */
+    /** Submits an event that must not be lost. It is accepted however many events are queued. */
     void post(Runnable event);
 
-    /** Brings an event, unless too many wait or the loop is closed; false: it will not run. */
+    /** Submits an event unless the queue is full or the loop is closed. Returns false if the event will not run. */
     boolean offer(Runnable event);
 
-    /** Brings an event after a while; never when the loop is closed by then. */
+    /** Runs an event after a delay. The event is dropped if the loop is closed by then. */
     void schedule(long delayNanos, Runnable event);
 
-    /** When this turn began: for deadlines, only differences mean anything. For events only. */
+    /**
+     * Returns the monotonic time at which this turn began. Only differences are meaningful. Only an event may call it.
+     */
     long nowNanos();
 
-    /** When this turn began, since 1970. For events only. */
+    /** Returns the time at which this turn began, in milliseconds since 1970. Only an event may call it. */
     long nowMillis();
 
-    /** Throws unless an event of this loop asks. */
+    /** Throws {@link IllegalStateException} unless it is called from an event of this loop. */
     void assertCurrent();
 
     /**
-     * Ends the loop when everything that was posted has run; waits for that, for a bounded time. An event that still arrives is run by whoever brings it, one at a time, so that
-     * nobody waits for an answer for ever. Idempotent.
+     * Stops the loop after all posted events have run, and waits a bounded time for that. An event that is posted later
+     * runs on the posting thread, one at a time, so that no caller waits forever for its result. Idempotent.
      */
     @Override
     void close();

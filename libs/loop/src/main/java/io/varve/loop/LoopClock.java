@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.loop;
 
-/** Where the loops get their time from. */
+/** The source of time for event loops. */
 public interface LoopClock {
-    /** The clocks of the machine. */
+    /** The system's clocks. */
     LoopClock SYSTEM = new LoopClock() {
         @Override
         public long nanoTime() {
@@ -16,9 +16,9 @@ public interface LoopClock {
         }
     };
 
-    /** For deadlines; only differences mean anything. */
+    /** Returns a monotonic time for deadlines. Only differences are meaningful. */
     long nanoTime();
 
-    /** For timestamps of records, since 1970. */
+    /** Returns the wall-clock time for record timestamps, in milliseconds since 1970. */
     long currentTimeMillis();
 }

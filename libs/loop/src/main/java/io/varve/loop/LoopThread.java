@@ -111,8 +111,8 @@ public final class LoopThread implements Loop {
     @Override
     public void assertCurrent() {
         if (Thread.currentThread() != thread && !(ended && Thread.holdsLock(afterEnd))) {
-            throw new IllegalStateException(
-                    "thread " + Thread.currentThread().getName() + " touches what belongs to " + thread.getName());
+            throw new IllegalStateException("thread " + Thread.currentThread().getName()
+                    + " accessed state that is confined to thread " + thread.getName());
         }
     }
 
@@ -157,7 +157,7 @@ public final class LoopThread implements Loop {
         try {
             event.run();
         } catch (Throwable t) {
-            LOG.error("{}: an event failed; the loop goes on", thread.getName(), t);
+            LOG.error("{}: an event failed; the loop continues with the next event", thread.getName(), t);
             onFailure.accept(t);
         }
     }
@@ -209,7 +209,7 @@ public final class LoopThread implements Loop {
             }
         }
         if (thread.isAlive()) {
-            LOG.warn("{} is still busy, and is not waited for any longer", thread.getName());
+            LOG.warn("thread {} is still busy; shutdown continues without waiting for it", thread.getName());
         }
         if (interrupted) {
             Thread.currentThread().interrupt();

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Where the parts of a node live: one event after the other, on real threads or in virtual time. */
+/**
+ * The event loop on which the components of a node run. A loop runs one event at a time, on a real thread in production
+ * and in virtual time in the simulator.
+ */
 @NullMarked
 package io.varve.loop;
 

@@ -37,7 +37,8 @@ public final class BatchBuilder {
     /** @param initialBytes what to allocate at first; the expected size saves copies while growing */
     public BatchBuilder(BatchCodec codec, int maxSizeBytes, int initialBytes) {
         if (maxSizeBytes < BatchHeader.SIZE_BYTES) {
-            throw new IllegalArgumentException("limit of " + maxSizeBytes + " bytes, a batch header has " + size);
+            throw new IllegalArgumentException(
+                    "the size limit of " + maxSizeBytes + " bytes is too small: a batch header needs " + size);
         }
         this.codec = codec;
         this.maxSizeBytes = maxSizeBytes;
@@ -114,7 +115,7 @@ public final class BatchBuilder {
      */
     public ByteBuffer build(long producerId, short producerEpoch, int baseSequence) {
         if (built || count == 0) {
-            throw new IllegalStateException(built ? "this batch is built" : "no records in this batch");
+            throw new IllegalStateException(built ? "this batch has already been built" : "this batch has no records");
         }
         built = true;
         BatchCodec effective = compress();
@@ -157,7 +158,7 @@ public final class BatchBuilder {
             int valueLength,
             List<RecordHeader> headers) {
         if (built) {
-            throw new IllegalStateException("this batch is built");
+            throw new IllegalStateException("this batch has already been built");
         }
         long timestampDelta = count == 0 ? 0 : timestampMs - baseTimestamp;
         byte[][] headerKeys = headerKeys(headers);
@@ -178,7 +179,7 @@ public final class BatchBuilder {
         at = putBytes(at, value, valueAt, valueLength);
         at = putHeaders(at, headers, headerKeys);
         if (at != newSize) {
-            throw new IllegalStateException("record ends at " + at + ", computed " + newSize);
+            throw new IllegalStateException("the record ends at byte " + at + ", but its computed end is " + newSize);
         }
         baseTimestamp = count == 0 ? timestampMs : baseTimestamp;
         maxTimestamp = count == 0 ? timestampMs : Math.max(maxTimestamp, timestampMs);

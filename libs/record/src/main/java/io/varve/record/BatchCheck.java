@@ -55,30 +55,38 @@ public record BatchCheck(Kind kind, String detail) {
      */
     public static BatchCheck check(ByteBuffer b, int at, int availableBytes, int maxBatchBytes) {
         if (availableBytes < BatchHeader.SIZE_BYTES) {
-            return failed(Kind.TOO_SHORT, availableBytes + " bytes, a batch header has " + BatchHeader.SIZE_BYTES);
+            return failed(
+                    Kind.TOO_SHORT,
+                    "only " + availableBytes + " bytes are present, but a batch header needs "
+                            + BatchHeader.SIZE_BYTES);
         }
         byte magic = BatchHeader.magic(b, at);
         if (magic != BatchHeader.MAGIC) {
-            return failed(Kind.BAD_MAGIC, "format version " + magic + ", only " + BatchHeader.MAGIC + " is supported");
+            return failed(
+                    Kind.BAD_MAGIC,
+                    "the batch has format version " + magic + ", but only version " + BatchHeader.MAGIC
+                            + " is supported");
         }
         // as long: the sum of a damaged length and the prefix may overflow
         long sizeBytes = (long) b.getInt(at + BatchHeader.LENGTH_AT) + BatchHeader.PREFIX_BYTES;
         if (sizeBytes < BatchHeader.SIZE_BYTES) {
             return failed(
                     Kind.BAD_LENGTH,
-                    "batch of " + sizeBytes + " bytes, its header alone has " + BatchHeader.SIZE_BYTES);
+                    "the batch declares " + sizeBytes + " bytes, but its header alone needs " + BatchHeader.SIZE_BYTES);
         }
         if (sizeBytes > maxBatchBytes) {
-            return failed(Kind.TOO_LARGE, "batch of " + sizeBytes + " bytes, the limit is " + maxBatchBytes);
+            return failed(Kind.TOO_LARGE, "the batch has " + sizeBytes + " bytes, but the limit is " + maxBatchBytes);
         }
         if (sizeBytes > availableBytes) {
-            return failed(Kind.TOO_SHORT, "batch of " + sizeBytes + " bytes, " + availableBytes + " are there");
+            return failed(
+                    Kind.TOO_SHORT,
+                    "the batch declares " + sizeBytes + " bytes, but only " + availableBytes + " are present");
         }
         int crc = BatchHeader.computeCrc(b, at);
         if (crc != BatchHeader.crc(b, at)) {
             return failed(
                     Kind.BAD_CRC,
-                    "CRC32C is " + Integer.toHexString(crc) + ", the header says "
+                    "the computed CRC32C is " + Integer.toHexString(crc) + ", but the header has "
                             + Integer.toHexString(BatchHeader.crc(b, at)));
         }
         return checkFields(b, at);
@@ -92,7 +100,9 @@ public record BatchCheck(Kind kind, String detail) {
         }
         int sizeBytes = BatchHeader.sizeInBytes(b, at);
         if (sizeBytes != availableBytes) {
-            return failed(Kind.NOT_ONE_BATCH, "batch of " + sizeBytes + " bytes in a field of " + availableBytes);
+            return failed(
+                    Kind.NOT_ONE_BATCH,
+                    "the batch has " + sizeBytes + " bytes, but the field that contains it has " + availableBytes);
         }
         int attributes = BatchHeader.attributes(b, at);
         if ((attributes & REFUSED_ATTRIBUTES) != 0) {
@@ -104,7 +114,9 @@ public record BatchCheck(Kind kind, String detail) {
         int count = BatchHeader.recordCount(b, at);
         int lastOffsetDelta = BatchHeader.lastOffsetDelta(b, at);
         if (count != lastOffsetDelta + 1) {
-            return failed(Kind.BAD_COUNT, count + " records, the last offset delta is " + lastOffsetDelta);
+            return failed(
+                    Kind.BAD_COUNT,
+                    "the batch declares " + count + " records, but its last offset delta is " + lastOffsetDelta);
         }
         return checkProducer(b, at);
     }
@@ -114,17 +126,21 @@ public record BatchCheck(Kind kind, String detail) {
         int lastOffsetDelta = BatchHeader.lastOffsetDelta(b, at);
         // Integer.MAX_VALUE would overflow the count of a dense batch
         if (lastOffsetDelta < 0 || lastOffsetDelta == Integer.MAX_VALUE) {
-            return failed(Kind.BAD_COUNT, "last offset delta is " + lastOffsetDelta);
+            return failed(Kind.BAD_COUNT, "the last offset delta " + lastOffsetDelta + " is invalid");
         }
         if (count < 0 || count > lastOffsetDelta + 1) {
-            return failed(Kind.BAD_COUNT, count + " records, the last offset delta is " + lastOffsetDelta);
+            return failed(
+                    Kind.BAD_COUNT,
+                    "the batch declares " + count + " records, but its last offset delta is " + lastOffsetDelta);
         }
         long baseOffset = BatchHeader.baseOffset(b, at);
         if (baseOffset < 0 || baseOffset >= Long.MAX_VALUE - lastOffsetDelta) {
-            return failed(Kind.BAD_OFFSET, "base offset is " + baseOffset);
+            return failed(Kind.BAD_OFFSET, "the base offset " + baseOffset + " is invalid");
         }
         if (BatchHeader.codec(b, at) == null) {
-            return failed(Kind.BAD_CODEC, "codec " + (BatchHeader.attributes(b, at) & BatchHeader.CODEC_MASK));
+            return failed(
+                    Kind.BAD_CODEC,
+                    "compression codec " + (BatchHeader.attributes(b, at) & BatchHeader.CODEC_MASK) + " is unknown");
         }
         return VALID;
     }
@@ -138,7 +154,7 @@ public record BatchCheck(Kind kind, String detail) {
                 ? VALID
                 : failed(
                         Kind.BAD_PRODUCER,
-                        "producer id " + id + " with epoch " + epoch + " and sequence " + sequence
+                        "the batch has producer id " + id + " with epoch " + epoch + " and sequence " + sequence
                                 + ": an idempotent producer must set both to 0 or more");
     }
 

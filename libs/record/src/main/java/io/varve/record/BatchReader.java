@@ -116,7 +116,8 @@ public final class BatchReader implements Iterator<LogRecord> {
         if (!open.isAtEnd()) {
             throw new InvalidBatchException(
                     BatchCheck.Kind.BAD_RECORD,
-                    "bytes after the last of " + BatchHeader.recordCount(bytes, openAt) + " records");
+                    "the batch has extra bytes after the last of its " + BatchHeader.recordCount(bytes, openAt)
+                            + " records");
         }
         nextOffset = BatchHeader.nextOffset(bytes, openAt);
         cursor = null;

@@ -36,7 +36,7 @@ final class ByteSink extends OutputStream {
     void reserve(int count) {
         if (count > limit - size) {
             throw new InvalidBatchException(
-                    BatchCheck.Kind.TOO_LARGE, "records of more than " + limit + " bytes once decompressed");
+                    BatchCheck.Kind.TOO_LARGE, "the records exceed " + limit + " bytes once decompressed");
         }
         if (count > bytes.length - size) {
             long doubled = Math.max((long) size + count, 2L * bytes.length);

@@ -13,7 +13,7 @@ public final class CodecMissingException extends RuntimeException {
     CodecMissingException(BatchCodec codec, Throwable cause) {
         super(
                 ("%s cannot be used in this process: its native library could not be loaded from the temporary directory %s (%s); "
-                                + "start Java with -Djava.io.tmpdir=DIRECTORY, one that is mounted without noexec")
+                                + "start Java with -Djava.io.tmpdir=DIRECTORY, using a directory that is mounted without noexec")
                         .formatted(codec.lowerCaseName(), System.getProperty("java.io.tmpdir"), said(cause)),
                 cause);
         this.codec = codec;

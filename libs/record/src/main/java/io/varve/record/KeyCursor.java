@@ -56,26 +56,28 @@ public final class KeyCursor {
     public boolean next() {
         if (seen == count) {
             if (nextAt != end) {
-                throw bad((end - nextAt) + " bytes after the last of " + count + " records");
+                throw bad(
+                        "the batch has " + (end - nextAt) + " extra bytes after the last of its " + count + " records");
             }
             return false;
         }
         recordAt = nextAt;
         int length = varint(end);
         if (length < 0 || length > end - nextAt) {
-            throw bad("record of " + length + " bytes, " + (end - nextAt) + " are left");
+            throw bad("a record declares " + length + " bytes, but only " + (end - nextAt) + " remain");
         }
         int recordEnd = nextAt + length;
         nextAt++; // attributes
         skipVarlong(recordEnd);
         int delta = varint(recordEnd);
         if (delta <= offsetDelta || delta > lastOffsetDelta) {
-            throw bad("offset delta " + delta + " after " + offsetDelta + ", the last one is " + lastOffsetDelta);
+            throw bad("offset delta " + delta + " cannot follow " + offsetDelta
+                    + " in a batch whose last offset delta is " + lastOffsetDelta);
         }
         offsetDelta = delta;
         keyLength = varint(recordEnd);
         if (keyLength < NO_KEY || keyLength > recordEnd - nextAt) {
-            throw bad("key of " + keyLength + " bytes in a record of " + length);
+            throw bad("a key declares " + keyLength + " bytes, but its record has only " + length);
         }
         keyAt = nextAt;
         nextAt += Math.max(0, keyLength);
@@ -120,7 +122,7 @@ public final class KeyCursor {
     private int varint(int limit) {
         long raw = raw(Varints.INT_BYTES_MAX, limit);
         if (raw >>> Integer.SIZE != 0) {
-            throw bad("number of more than 32 bits");
+            throw bad("a varint has more than 32 bits");
         }
         return (int) Varints.unzigzag(raw);
     }
@@ -133,7 +135,7 @@ public final class KeyCursor {
         long raw = 0;
         for (int i = 0; i < maxBytes; i++) {
             if (nextAt >= limit) {
-                throw bad("a record ends within a number");
+                throw bad("a record ends in the middle of a varint");
             }
             byte b = records.get(nextAt++);
             raw |= (b & 0x7fL) << 7 * i;
@@ -141,7 +143,7 @@ public final class KeyCursor {
                 return raw;
             }
         }
-        throw bad("number of more than " + maxBytes + " bytes");
+        throw bad("a varint has more than " + maxBytes + " bytes");
     }
 
     private static InvalidBatchException bad(String detail) {

@@ -81,7 +81,7 @@ final class Lz4Frame {
 
     private void read(ByteSink target) throws IOException {
         if (readInt() != MAGIC) {
-            throw new IOException("not an LZ4 frame");
+            throw new IOException("the data is not an LZ4 frame");
         }
         int descriptorAt = position;
         require(2);
@@ -99,7 +99,7 @@ final class Lz4Frame {
         byte headerChecksum = (byte) (HASH.hash(source, descriptorAt, position - descriptorAt, 0) >>> 8);
         require(1);
         if (source[position++] != headerChecksum) {
-            throw new IOException("header checksum differs");
+            throw new IOException("the frame header checksum does not match");
         }
         for (int size = readInt(); size != 0; size = readInt()) {
             block(size, blockMax, target);
@@ -111,7 +111,7 @@ final class Lz4Frame {
     private void block(int sizeField, int blockMax, ByteSink target) throws IOException {
         int size = sizeField & ~STORED;
         if (size > blockMax) {
-            throw new IOException("block of " + size + " bytes, the frame allows " + blockMax);
+            throw new IOException("a block has " + size + " bytes, but the frame allows at most " + blockMax);
         }
         require(size);
         if ((sizeField & STORED) != 0) {
@@ -133,7 +133,7 @@ final class Lz4Frame {
     private static int blockMax(int blockDescriptor) throws IOException {
         int code = blockDescriptor >>> BD_SHIFT & 0x07;
         if (code < BD_64_KIB) {
-            throw new IOException("block size code " + code);
+            throw new IOException("block size code " + code + " is invalid");
         }
         return BLOCK_BYTES << 2 * (code - BD_64_KIB);
     }
@@ -155,7 +155,8 @@ final class Lz4Frame {
 
     private void require(int count) throws IOException {
         if (count > end - position) {
-            throw new IOException("frame ends early: " + count + " bytes wanted, " + (end - position) + " are left");
+            throw new IOException(
+                    "the frame is truncated: " + count + " bytes are needed, but only " + (end - position) + " remain");
         }
     }
 

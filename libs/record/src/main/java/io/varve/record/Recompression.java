@@ -29,7 +29,7 @@ public final class Recompression {
         if (sink.size() > maxBatchBytes) {
             throw new InvalidBatchException(
                     BatchCheck.Kind.TOO_LARGE,
-                    "it would have " + sink.size() + " bytes, the limit is " + maxBatchBytes);
+                    "the recompressed batch would have " + sink.size() + " bytes, but the limit is " + maxBatchBytes);
         }
         ByteBuffer result = ByteBuffer.wrap(sink.array(), 0, sink.size()).put(0, batch, 0, BatchHeader.SIZE_BYTES);
         result.putInt(BatchHeader.LENGTH_AT, sink.size() - BatchHeader.PREFIX_BYTES);

@@ -46,7 +46,7 @@ final class RecordCursor {
         int until = at + BatchHeader.sizeInBytes(batch, at);
         BatchCodec codec = BatchHeader.codec(batch, at);
         if (codec == null) {
-            throw new InvalidBatchException(BatchCheck.Kind.BAD_CODEC, "the codec is unknown");
+            throw new InvalidBatchException(BatchCheck.Kind.BAD_CODEC, "the compression codec is unknown");
         }
         if (codec == BatchCodec.NONE) {
             return new RecordCursor(batch, from, until);
@@ -70,13 +70,14 @@ final class RecordCursor {
         long timestampDelta = varlong();
         int offsetDelta = varint();
         if (offsetDelta < minOffsetDelta || offsetDelta > maxOffsetDelta) {
-            throw bad("offset delta " + offsetDelta + " outside " + minOffsetDelta + ".." + maxOffsetDelta);
+            throw bad(
+                    "offset delta " + offsetDelta + " is outside the range " + minOffsetDelta + ".." + maxOffsetDelta);
         }
         ByteBuffer key = nullableBytes();
         ByteBuffer value = nullableBytes();
         List<RecordHeader> headers = headers();
         if (position != recordEnd) {
-            throw bad((recordEnd - position) + " bytes after the headers of a record of " + length);
+            throw bad((recordEnd - position) + " extra bytes follow the headers of a record of " + length + " bytes");
         }
         long timestampMs = logAppendTimeMs == null ? baseTimestampMs + timestampDelta : logAppendTimeMs;
         return new LogRecord(baseOffset + offsetDelta, timestampMs, key, value, headers);
@@ -95,7 +96,7 @@ final class RecordCursor {
         recordEnd = end;
         int length = varint();
         if (length < 0 || length > end - position) {
-            throw bad("record of " + length + " bytes, " + (end - position) + " are left");
+            throw bad("a record declares " + length + " bytes, but only " + (end - position) + " remain");
         }
         recordEnd = position + length;
         require(1);
@@ -109,13 +110,13 @@ final class RecordCursor {
             return List.of();
         }
         if (count < 0 || count > (recordEnd - position) / HEADER_BYTES_MIN) {
-            throw bad(count + " headers in " + (recordEnd - position) + " bytes");
+            throw bad("a record declares " + count + " headers, but only " + (recordEnd - position) + " bytes remain");
         }
         List<RecordHeader> headers = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             ByteBuffer key = nullableBytes();
             if (key == null) {
-                throw bad("header without a key");
+                throw bad("a record header has no key");
             }
             headers.add(new RecordHeader(StandardCharsets.UTF_8.decode(key).toString(), nullableBytes()));
         }
@@ -128,7 +129,7 @@ final class RecordCursor {
             return null;
         }
         if (length < 0) {
-            throw bad("field of " + length + " bytes");
+            throw bad("a field has the invalid length " + length);
         }
         require(length);
         ByteBuffer slice = bytes.slice(position, length);
@@ -140,7 +141,7 @@ final class RecordCursor {
         long raw = raw(Varints.INT_BYTES_MAX);
         // what a 32-bit writer gives has no bit above 31
         if (raw >>> Integer.SIZE != 0) {
-            throw bad("number of more than 32 bits");
+            throw bad("a varint has more than 32 bits");
         }
         return (int) Varints.unzigzag(raw);
     }
@@ -159,12 +160,13 @@ final class RecordCursor {
                 return raw;
             }
         }
-        throw bad("number of more than " + maxBytes + " bytes");
+        throw bad("a varint has more than " + maxBytes + " bytes");
     }
 
     private void require(int count) {
         if (count > recordEnd - position) {
-            throw bad("field of " + count + " bytes, " + (recordEnd - position) + " are left of the record");
+            throw bad("a field declares " + count + " bytes, but only " + (recordEnd - position)
+                    + " remain in the record");
         }
     }
 

@@ -46,7 +46,7 @@ final class SnappyFrames {
         int position = at + HEADER_BYTES;
         while (position < end) {
             if (end - position < Integer.BYTES) {
-                throw new IOException((end - position) + " bytes where a block length should be");
+                throw new IOException("only " + (end - position) + " bytes remain where a block length is expected");
             }
             int size = (source[position] & 0xff) << 24
                     | (source[position + 1] & 0xff) << 16
@@ -54,7 +54,7 @@ final class SnappyFrames {
                     | (source[position + 3] & 0xff);
             position += Integer.BYTES;
             if (size < 0 || size > end - position) {
-                throw new IOException("block of " + size + " bytes, " + (end - position) + " are left");
+                throw new IOException("a block declares " + size + " bytes, but only " + (end - position) + " remain");
             }
             block(source, position, size, target);
             position += size;
@@ -64,7 +64,7 @@ final class SnappyFrames {
     private static void block(byte[] source, int at, int size, ByteSink target) throws IOException {
         int declared = Snappy.uncompressedLength(source, at, size);
         if (declared < 0 || declared > (long) size * RATIO_MAX) {
-            throw new IOException("block of " + size + " bytes declares " + declared);
+            throw new IOException("a block of " + size + " bytes declares the invalid uncompressed size " + declared);
         }
         // The native decoder writes exactly what is declared, or fails; so the room must be there.
         target.reserve(declared);

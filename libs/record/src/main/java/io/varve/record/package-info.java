@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * RecordBatch v2: codec, builders, readers, compression, murmur2. Depends on no other module; knows no network and no files.
+ * Kafka's RecordBatch v2 format: encoding, decoding, validation, compression and the murmur2 key hash. This package
+ * depends on no other module and does no network or file I/O.
  */
 @NullMarked
 package io.varve.record;

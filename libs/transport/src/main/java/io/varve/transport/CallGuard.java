@@ -77,7 +77,7 @@ final class CallGuard {
         return ErrorReasons.toStatus(ErrorReasons.error(
                 ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR,
                 method + " failed inside the server, error id " + id,
-                "the server's log has the details under this id",
+                "search the server's log for this error id",
                 Outcome.OUTCOME_INDETERMINATE,
                 Map.of("id", id)));
     }

@@ -34,7 +34,7 @@ public final class CertifiedNode implements ServerInterceptor {
         OptionalInt calling = CALLING.get();
         if (calling.isPresent() && calling.getAsInt() != claimed) {
             throw Status.PERMISSION_DENIED
-                    .withDescription("node " + calling.getAsInt() + " says that it is node " + claimed)
+                    .withDescription("node " + calling.getAsInt() + " claims to be node " + claimed)
                     .asRuntimeException();
         }
     }

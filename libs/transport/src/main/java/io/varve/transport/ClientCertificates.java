@@ -63,14 +63,14 @@ public final class ClientCertificates {
             own.checkValidity();
             trusted.checkClientTrusted(
                     chain.toArray(X509Certificate[]::new), own.getPublicKey().getAlgorithm());
-            return own.getSubjectX500Principal().getName().isEmpty() ? "names nobody" : "";
+            return own.getSubjectX500Principal().getName().isEmpty() ? "has an empty subject" : "";
         } catch (CertificateExpiredException e) {
             return "expired on " + own.getNotAfter().toInstant();
         } catch (CertificateNotYetValidException e) {
-            return "is valid from " + own.getNotBefore().toInstant() + " only";
+            return "is not valid before " + own.getNotBefore().toInstant();
         } catch (CertificateException e) {
-            return "is of \"" + CertificateNames.common(own.getIssuerX500Principal())
-                    + "\", and no authority of this cluster stands for it as that of a client";
+            return "was issued by \"" + CertificateNames.common(own.getIssuerX500Principal())
+                    + "\", and no CA of this cluster accepts it as a client certificate";
         }
     }
 
@@ -92,7 +92,7 @@ public final class ClientCertificates {
                     .setVerification(AdvancedTlsX509TrustManager.Verification.INSECURELY_SKIP_ALL_VERIFICATION)
                     .build();
         } catch (CertificateException e) {
-            throw new IllegalStateException("this Java cannot do TLS", e);
+            throw new IllegalStateException("this JVM does not support TLS", e);
         }
     }
 }

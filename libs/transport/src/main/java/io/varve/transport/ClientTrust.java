@@ -61,7 +61,7 @@ public final class ClientTrust {
     /** Those that this Java trusts, as a browser would. */
     public static ClientTrust ofSystem() {
         return new ClientTrust(
-                SslContextBuilder.forClient().trustManager(trusting(null, "Java's own list")), List.of());
+                SslContextBuilder.forClient().trustManager(trusting(null, "the JVM's default trust store")), List.of());
     }
 
     /** The same for a node on this machine, whose certificate has the names by which others reach it. */
@@ -74,7 +74,7 @@ public final class ClientTrust {
                                     .trustManager(trusting(files.get(0)).forAnyName()),
                             List.of());
         } catch (TlsFileException e) {
-            throw new IllegalStateException("the same bytes were good before", e);
+            throw new IllegalStateException("certificates that were parsed before can no longer be parsed", e);
         }
     }
 
@@ -102,7 +102,7 @@ public final class ClientTrust {
         } catch (TlsFileException e) {
             throw e;
         } catch (GeneralSecurityException | IOException e) {
-            throw new IllegalStateException("this Java cannot keep certificates in memory", e);
+            throw new IllegalStateException("this JVM cannot create an in-memory key store", e);
         }
     }
 
@@ -112,7 +112,7 @@ public final class ClientTrust {
             factory.init(authorities);
             return new ServerTrustCheck((X509ExtendedTrustManager) factory.getTrustManagers()[0], named);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java cannot do TLS", e);
+            throw new IllegalStateException("this JVM does not support TLS", e);
         }
     }
 

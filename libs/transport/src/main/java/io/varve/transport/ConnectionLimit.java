@@ -38,7 +38,8 @@ public final class ConnectionLimit {
         if (open.merge(from, 1, Integer::sum) > perAddress) {
             closed(from);
             refused.increment();
-            OpeningGuard.tell(remote, "its address has " + perAddress + " already (connections.per.address)");
+            OpeningGuard.tell(
+                    remote, "its address already has " + perAddress + " connections (connections.per.address)");
             accepted.unsafe().closeForcibly(); // it has no event loop yet
             return false;
         }

@@ -57,7 +57,7 @@ final class ExchangeMarshaller implements MethodDescriptor.Marshaller<ExchangeFr
                 out.writeUInt32NoTag(payloadBytes);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("an array of the size asked for", e);
+            throw new UncheckedIOException("could not write the message to an array of its computed size", e);
         }
         return new GatherStream(header, out.getTotalBytesWritten(), frame.batches());
     }
@@ -138,13 +138,13 @@ final class ExchangeMarshaller implements MethodDescriptor.Marshaller<ExchangeFr
             long sum = 0;
             for (int size : sizes) {
                 if (size < 1) {
-                    throw new InvalidProtocolBufferException("a batch of " + size + " bytes");
+                    throw new InvalidProtocolBufferException("a batch has the invalid size of " + size + " bytes");
                 }
                 sum += size;
             }
             if (sum != payloadBytes) {
                 throw new InvalidProtocolBufferException(
-                        "batches of " + sum + " bytes in a payload of " + payloadBytes + " bytes");
+                        "the batches add up to " + sum + " bytes, but the payload has " + payloadBytes + " bytes");
             }
         }
 

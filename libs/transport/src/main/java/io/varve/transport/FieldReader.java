@@ -42,7 +42,7 @@ final class FieldReader {
         remaining--;
         int tag = (int) readVarint(first);
         if (WireFormat.getTagFieldNumber(tag) == 0) {
-            throw new InvalidProtocolBufferException("a field with the number 0");
+            throw new InvalidProtocolBufferException("a field has the invalid number 0");
         }
         return tag;
     }
@@ -60,10 +60,10 @@ final class FieldReader {
     int readLength() throws IOException {
         int length = (int) readVarint();
         if (length < 0) {
-            throw new InvalidProtocolBufferException("a negative length");
+            throw new InvalidProtocolBufferException("a field has a negative length");
         }
         if (length > remaining) {
-            throw new EOFException("a length of " + length + " bytes where " + remaining + " are left");
+            throw new EOFException("a field declares " + length + " bytes, but only " + remaining + " remain");
         }
         return length;
     }
@@ -72,7 +72,7 @@ final class FieldReader {
         // Allocates as bytes arrive, so that a length is never believed further than the data goes.
         byte[] bytes = in.readNBytes(length);
         if (bytes.length != length) {
-            throw new EOFException("ends " + (length - bytes.length) + " bytes before a field's end");
+            throw new EOFException("the message ends " + (length - bytes.length) + " bytes before the end of a field");
         }
         remaining -= length;
         return bytes;
@@ -107,22 +107,22 @@ final class FieldReader {
             case WireFormat.WIRETYPE_FIXED32 -> skipBytes(Integer.BYTES);
             default ->
                 throw new InvalidProtocolBufferException(
-                        "wire type " + WireFormat.getTagWireType(tag) + " out of place");
+                        "wire type " + WireFormat.getTagWireType(tag) + " is not valid here");
         }
     }
 
     private void skipGroup(int fieldNumber, int depth) throws IOException {
         if (depth > MAX_GROUP_DEPTH) {
-            throw new InvalidProtocolBufferException("groups nested more than " + MAX_GROUP_DEPTH + " deep");
+            throw new InvalidProtocolBufferException("groups are nested more than " + MAX_GROUP_DEPTH + " levels deep");
         }
         while (true) {
             int tag = readTag();
             if (tag == 0) {
-                throw new EOFException("ends inside a group");
+                throw new EOFException("the message ends inside a group");
             }
             if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_END_GROUP) {
                 if (WireFormat.getTagFieldNumber(tag) != fieldNumber) {
-                    throw new InvalidProtocolBufferException("a group ends with another one's tag");
+                    throw new InvalidProtocolBufferException("a group ends with the tag of another group");
                 }
                 return;
             }
@@ -132,7 +132,7 @@ final class FieldReader {
 
     private void skipBytes(int length) throws IOException {
         if (length > remaining) {
-            throw new EOFException("ends inside a field");
+            throw new EOFException("the message ends inside a field");
         }
         in.skipNBytes(length);
         remaining -= length;
@@ -143,7 +143,7 @@ final class FieldReader {
         int b = first;
         for (int i = 1; b >= 0x80; i++) {
             if (i == MAX_VARINT_BYTES) {
-                throw new InvalidProtocolBufferException("a number of more than " + MAX_VARINT_BYTES + " bytes");
+                throw new InvalidProtocolBufferException("a varint has more than " + MAX_VARINT_BYTES + " bytes");
             }
             b = readByte();
             value |= (long) (b & 0x7f) << (7 * i);
@@ -154,7 +154,7 @@ final class FieldReader {
     private int readByte() throws IOException {
         int b = remaining == 0 ? END : in.read();
         if (b == END) {
-            throw new EOFException("ends inside a field");
+            throw new EOFException("the message ends inside a field");
         }
         remaining--;
         return b;

@@ -62,7 +62,7 @@ public final class FrameConnection {
         try {
             channel.eventLoop().execute(event);
         } catch (RejectedExecutionException e) {
-            LOG.debug("an event came after the loops' end: {}", event);
+            LOG.debug("dropped an event because the event loops have shut down: {}", event);
         }
     }
 
@@ -72,7 +72,7 @@ public final class FrameConnection {
         try {
             return channel.eventLoop().schedule(event, millis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("a timer was set after the loops' end: {}", event);
+            LOG.debug("dropped a timer because the event loops have shut down: {}", event);
             return CompletableFuture.failedFuture(e);
         }
     }

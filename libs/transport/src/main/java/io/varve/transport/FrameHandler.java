@@ -15,24 +15,24 @@ public interface FrameHandler {
         READ_CHARGED
     }
 
-    /** Returns why a frame of this length closes the connection; empty if it does not. */
+    /** Returns the reason to close the connection for a frame of this length, or an empty string to accept it. */
     default String refusal(int length) {
         return "";
     }
 
     /**
-     * Decides about the next frame before its body is read.
+     * Decides whether to read the next frame, before its body is read.
      *
-     * @param head the first two bytes of the body; -1 if it is shorter
+     * @param head the first two bytes of the body, or -1 if the body is shorter
      */
     default Admission admit(int length, int head) {
         return Admission.READ;
     }
 
-    /** An admitted frame, without its length. The handler owns the buffer. */
+    /** Receives an admitted frame without its length prefix. The handler owns the buffer. */
     void onFrame(ByteBuf frame);
 
-    /** The socket has taken what was written, so there is room for more. */
+    /** Called when the socket has accepted the pending writes, so the handler can write more. */
     void onWritable();
 
     /** The connection was closed by either side. No further call follows. */

@@ -149,7 +149,7 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
 
     private void readLength(ByteBuf bytes, FrameHandler to) {
         if (frames == 0 && lengthBytes == 0 && bytes.getUnsignedByte(bytes.readerIndex()) == TLS_HANDSHAKE) {
-            refuse("it began with TLS, and this listener is plaintext");
+            refuse("the client started a TLS handshake, but this listener is plaintext");
             return;
         }
         while (lengthBytes < LENGTH_BYTES && bytes.isReadable()) {
@@ -157,8 +157,8 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
             lengthBytes++;
         }
         if (lengthBytes == LENGTH_BYTES && (length < 1 || length > limits.frameBytesMax())) {
-            refuse("a frame of " + length + " bytes, the limit is " + limits.frameBytesMax()
-                    + (frames == 0 ? ": perhaps it speaks another protocol" + asText(length) : ""));
+            refuse("a frame declares " + length + " bytes, but the limit is " + limits.frameBytesMax()
+                    + (frames == 0 ? ": the client may be using another protocol" + asText(length) : ""));
         } else if (lengthBytes == LENGTH_BYTES) {
             String why = to.refusal(length);
             if (!why.isEmpty()) {
@@ -177,7 +177,7 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
             }
             text.append(c);
         }
-        return ", it began with \"" + text + "\"";
+        return "; its first bytes were \"" + text + "\"";
     }
 
     private void readPiece(ChannelHandlerContext ctx, ByteBuf bytes, FrameHandler to) {
@@ -224,7 +224,8 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
             boolean hasGrown = held > countedBytes;
             countedBytes = held;
             if (hasGrown && held > SMALL_PIECE && total > limits.partialBytesMax()) {
-                refuse("half-received frames take " + total + " bytes, the limit is " + limits.partialBytesMax());
+                refuse("partially received frames use " + total + " bytes, but the limit is "
+                        + limits.partialBytesMax());
             }
         }
     }

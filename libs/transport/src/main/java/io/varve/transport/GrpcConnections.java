@@ -107,7 +107,7 @@ public final class GrpcConnections extends ServerTransportFilter {
                     http2.forEachActiveStream(this);
                 }
             } catch (Http2Exception e) {
-                throw new IllegalStateException("the visitor throws nothing", e);
+                throw new IllegalStateException("the visitor threw an unexpected exception", e);
             }
             if (foundBytes == 0 && countedBytes == 0) {
                 return;

@@ -98,7 +98,7 @@ final class HostNames extends NameResolverProvider {
                 found = StatusOr.fromValue(addresses());
             } catch (UnknownHostException | RuntimeException e) {
                 found = StatusOr.fromStatus(Status.UNAVAILABLE
-                        .withDescription("no address of " + getServiceAuthority())
+                        .withDescription("could not resolve " + getServiceAuthority())
                         .withCause(e));
             }
             ResolutionResult result =

@@ -73,8 +73,8 @@ final class InboundLimits extends ServerStreamTracer.Factory {
                 long total = incompleteBytes.addAndGet(bytes);
                 if (isOpen && callBytes > ANONYMOUS_BYTES_MAX) {
                     throw Status.RESOURCE_EXHAUSTED
-                            .withDescription(
-                                    method + " brings " + callBytes + " bytes, the limit is " + ANONYMOUS_BYTES_MAX)
+                            .withDescription("the request to " + method + " has " + callBytes
+                                    + " bytes, but the limit is " + ANONYMOUS_BYTES_MAX)
                             .asRuntimeException();
                 }
                 if (messageBytes > MESSAGE_BYTES_FREE && messageBytes - bytes <= MESSAGE_BYTES_FREE) {
@@ -83,7 +83,7 @@ final class InboundLimits extends ServerStreamTracer.Factory {
                 if (total > incompleteBytesMax && messageBytes > MESSAGE_BYTES_FREE) {
                     disconnectStalled();
                     throw Status.UNAVAILABLE
-                            .withDescription("half-received messages take " + total + " bytes, the limit is "
+                            .withDescription("partially received messages use " + total + " bytes, but the limit is "
                                     + incompleteBytesMax + ": try again")
                             .asRuntimeException();
                 }

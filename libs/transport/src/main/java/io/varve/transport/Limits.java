@@ -9,13 +9,13 @@ final class Limits {
 
     static void atLeast(String name, int value, int minimum) {
         if (value < minimum) {
-            throw new IllegalArgumentException(name + " is " + value + ", at least " + minimum + " is needed");
+            throw new IllegalArgumentException(name + " is " + value + ", but it must be at least " + minimum);
         }
     }
 
     static void positive(String name, Duration value) {
         if (value.isZero() || value.isNegative()) {
-            throw new IllegalArgumentException(name + " is " + value + ", it must be above zero");
+            throw new IllegalArgumentException(name + " is " + value + ", but it must be above zero");
         }
     }
 }

@@ -25,7 +25,8 @@ final class NodeTrust extends X509ExtendedTrustManager {
     private X509ExtendedTrustManager authorities() throws CertificateException {
         X509ExtendedTrustManager now = authorities;
         if (now == null) {
-            throw new CertificateException("this node has no " + PeerTls.AUTHORITIES_FILE + ", and believes nobody");
+            throw new CertificateException(
+                    "this node has no " + PeerTls.AUTHORITIES_FILE + ", so it trusts no certificate");
         }
         return now;
     }
@@ -35,7 +36,8 @@ final class NodeTrust extends X509ExtendedTrustManager {
             throw new CertificateException("its certificate " + Revocations.serial(chain[0]) + " is revoked");
         }
         if (CertificateNames.of(chain[0]).node().isEmpty()) {
-            throw new CertificateException("its certificate is not one of a node: it has no name varve:node:ID");
+            throw new CertificateException(
+                    "its certificate is not a node certificate: it lacks the name varve:node:ID");
         }
     }
 

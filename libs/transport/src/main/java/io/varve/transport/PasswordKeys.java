@@ -69,6 +69,6 @@ public record PasswordKeys(byte[] stored, byte[] server) {
     }
 
     private static IllegalStateException unknown(String hash, GeneralSecurityException cause) {
-        return new IllegalStateException("this Java does not know " + hash, cause);
+        return new IllegalStateException("this JVM does not support " + hash, cause);
     }
 }

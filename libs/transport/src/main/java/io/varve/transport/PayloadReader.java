@@ -32,7 +32,8 @@ final class PayloadReader {
 
     PayloadReader(ByteBufAllocator allocator, int maxPayloadBytes) {
         if (maxPayloadBytes < 1) {
-            throw new IllegalArgumentException("limit of " + maxPayloadBytes + " bytes, at least 1 is needed");
+            throw new IllegalArgumentException(
+                    "the payload limit is " + maxPayloadBytes + " bytes, but it must be at least 1");
         }
         this.allocator = allocator;
         this.maxPayloadBytes = maxPayloadBytes;
@@ -73,7 +74,7 @@ final class PayloadReader {
             // Netty's limit on direct memory, or the JVM's: this call fails, the node goes on.
             throw Malformed.refused(
                     ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
-                    "no memory for a payload of " + length + " bytes",
+                    "not enough memory is available for a payload of " + length + " bytes",
                     Map.of("actual", Integer.toString(length)));
         }
     }
@@ -128,6 +129,7 @@ final class PayloadReader {
     }
 
     private static EOFException truncated(int length, int left) {
-        return new EOFException("ends " + left + " bytes before the end of a payload of " + length + " bytes");
+        return new EOFException(
+                "the message ends " + left + " bytes before the end of a payload of " + length + " bytes");
     }
 }

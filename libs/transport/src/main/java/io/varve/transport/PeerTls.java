@@ -73,7 +73,7 @@ public final class PeerTls {
             return changed;
         } catch (TlsFileException e) {
             if (mode == Mode.PLAIN && shown.isEmpty()) {
-                problem = "this node has no certificate for other nodes: " + e.getMessage();
+                problem = "this node has no usable certificate for connections between nodes: " + e.getMessage();
                 return false;
             }
             throw e;
@@ -105,21 +105,21 @@ public final class PeerTls {
     private void check(X509Certificate[] chain, X509ExtendedTrustManager trusted) throws TlsFileException {
         Path file = directory.resolve(ServerCertificate.CERTIFICATE_FILE);
         CertificateNames names = CertificateNames.of(chain[0]);
-        String remedy = "varve cert node " + node + " --names " + String.join(",", hosts) + " makes one";
+        String remedy = "issue one with varve cert node " + node + " --names " + String.join(",", hosts);
         if (names.node().isEmpty() || names.node().getAsInt() != node) {
             throw new TlsFileException(
                     "the certificate in " + file + " is "
                             + (names.node().isEmpty()
-                                    ? "not one of a node"
-                                    : "that of node " + names.node().getAsInt())
-                            + ", and this is node " + node,
+                                    ? "not a node certificate"
+                                    : "for node " + names.node().getAsInt())
+                            + ", but this is node " + node,
                     remedy);
         }
         for (String host : hosts) {
             if (!names.covers(host)) {
                 throw new TlsFileException(
                         "the certificate in " + file + " is for " + names.hosts()
-                                + ", but other nodes reach this one as " + host,
+                                + ", but other nodes reach this node as " + host,
                         remedy);
             }
         }
@@ -127,9 +127,8 @@ public final class PeerTls {
             trusted.checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
         } catch (CertificateException e) {
             throw new TlsFileException(
-                    "no authority in " + AUTHORITIES_FILE + " stands for the certificate in " + file + ": "
-                            + e.getMessage(),
-                    "both must be of the same cluster, and valid today",
+                    "no CA in " + AUTHORITIES_FILE + " can verify the certificate in " + file + ": " + e.getMessage(),
+                    "use a certificate and a CA that belong to the same cluster and are both valid today",
                     e);
         }
     }
@@ -148,7 +147,7 @@ public final class PeerTls {
         if (withTls) {
             return problem;
         }
-        return mode == Mode.STRICT ? "it began without TLS" : "";
+        return mode == Mode.STRICT ? "the peer connected without TLS" : "";
     }
 
     /** For libraries with a TLS of their own. */

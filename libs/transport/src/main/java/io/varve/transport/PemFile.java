@@ -61,10 +61,13 @@ final class PemFile {
         try {
             return new PemFile(file, Files.readAllBytes(file));
         } catch (NoSuchFileException e) {
-            throw new TlsFileException("there is no file " + file, "varve cert makes certificates and keys", e);
+            throw new TlsFileException(
+                    "the file " + file + " does not exist", "create certificates and keys with varve cert", e);
         } catch (IOException e) {
             throw new TlsFileException(
-                    file + " cannot be read: " + e.getMessage(), "the user that runs this must be able to read it", e);
+                    file + " cannot be read: " + e.getMessage(),
+                    "make the file readable for the user that runs this process",
+                    e);
         }
     }
 
@@ -98,12 +101,13 @@ final class PemFile {
                 all.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(bytes)));
             }
             if (all.isEmpty()) {
-                throw new TlsFileException(file + " has no certificate", "it begins with -----BEGIN CERTIFICATE-----");
+                throw new TlsFileException(
+                        file + " contains no certificate", "use a PEM file with the line -----BEGIN CERTIFICATE-----");
             }
             return all;
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new TlsFileException(
-                    file + " has a certificate that is damaged: " + e.getMessage(), "copy the whole file again", e);
+                    file + " contains a damaged certificate: " + e.getMessage(), "copy the whole file again", e);
         }
     }
 
@@ -126,11 +130,13 @@ final class PemFile {
             }
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new TlsFileException(
-                    file + " has a key that cannot be used: " + e.getMessage(),
-                    "keys are RSA or EC; see what this one is: openssl pkey -in " + quoted("") + " -noout -text",
+                    file + " contains a key that cannot be used: " + e.getMessage(),
+                    "use an RSA or EC key; to see the type of this key, run openssl pkey -in " + quoted("")
+                            + " -noout -text",
                     e);
         }
-        throw new TlsFileException(file + " has no private key", "it has a line -----BEGIN PRIVATE KEY-----");
+        throw new TlsFileException(
+                file + " contains no private key", "use a PEM file with the line -----BEGIN PRIVATE KEY-----");
     }
 
     private TlsFileException encrypted(String options) {

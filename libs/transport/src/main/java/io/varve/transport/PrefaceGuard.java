@@ -39,7 +39,7 @@ final class PrefaceGuard extends OpeningGuard {
     private String describe(ByteBuf bytes) {
         int first = bytes.getUnsignedByte(bytes.readerIndex());
         if (matched == 0 && first == TLS_HANDSHAKE) {
-            return "it began with TLS, and this listener is plaintext";
+            return "the client started a TLS handshake, but this listener is plaintext";
         }
         int shown = Math.min(SHOWN_BYTES, bytes.readableBytes());
         StringBuilder text = new StringBuilder(SHOWN_BYTES);
@@ -51,6 +51,6 @@ final class PrefaceGuard extends OpeningGuard {
             // Nothing that a stranger sends may look like a line or a colour of ours.
             text.append(b >= ' ' && b <= '~' ? (char) b : '.');
         }
-        return "this port speaks gRPC (HTTP/2), and it began with \"" + text + "\"";
+        return "this port serves gRPC (HTTP/2), but the client's first bytes were \"" + text + "\"";
     }
 }

@@ -37,7 +37,7 @@ final class PrivateKeys {
     }
 
     private static PrivateKey ofAnyKind(byte[] pkcs8) throws GeneralSecurityException {
-        InvalidKeySpecException last = new InvalidKeySpecException("nobody knows its kind");
+        InvalidKeySpecException last = new InvalidKeySpecException("the key type is unknown");
         for (String kind : KINDS) {
             try {
                 return KeyFactory.getInstance(kind).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
@@ -86,20 +86,20 @@ final class PrivateKeys {
                 return curve;
             }
         }
-        throw new InvalidKeySpecException("it does not say of which curve it is");
+        throw new InvalidKeySpecException("the key does not name its curve");
     }
 
     /** The content of the next element, which is passed over. */
     private static ByteBuffer element(ByteBuffer bytes) throws InvalidKeySpecException {
         if (bytes.remaining() < 2) {
-            throw new InvalidKeySpecException("it ends too early");
+            throw new InvalidKeySpecException("the key is truncated");
         }
         bytes.get();
         int length = bytes.get() & 0xff;
         if (length > 0x80) {
             int lengthBytes = length - 0x80;
             if (lengthBytes > 3 || lengthBytes > bytes.remaining()) {
-                throw new InvalidKeySpecException("it has a length that no key has");
+                throw new InvalidKeySpecException("the key contains an invalid length");
             }
             length = 0;
             for (int i = 0; i < lengthBytes; i++) {
@@ -107,7 +107,7 @@ final class PrivateKeys {
             }
         }
         if (length > bytes.remaining()) {
-            throw new InvalidKeySpecException("it ends too early");
+            throw new InvalidKeySpecException("the key is truncated");
         }
         ByteBuffer content = bytes.slice(bytes.position(), length);
         bytes.position(bytes.position() + length);

@@ -92,7 +92,7 @@ final class ProduceBatchMarshaller implements MethodDescriptor.Marshaller<Produc
             int length = in.readLength();
             if (length != Uuids.SIZE_BYTES) {
                 throw new InvalidProtocolBufferException(
-                        "a topic id of " + length + " bytes, it has " + Uuids.SIZE_BYTES);
+                        "a topic id has " + length + " bytes, but it must have " + Uuids.SIZE_BYTES);
             }
             long mostSignificant = in.readBigEndianLong();
             return new UUID(mostSignificant, in.readBigEndianLong());

@@ -80,7 +80,7 @@ public final class ServerCertificate {
                 throw new TlsFileException(
                         "the certificate in " + certificate.path() + " is for " + names.hosts()
                                 + ", but clients reach this node as " + host,
-                        "issue it with that among its --names");
+                        "issue a certificate that includes this host in --names");
             }
         }
         if (before != null) { // at the start there is no better one to keep
@@ -107,7 +107,7 @@ public final class ServerCertificate {
             context.init(new KeyManager[] {keys}, new TrustManager[] {ClientCertificates.judgedLater()}, null);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java cannot do TLS", e);
+            throw new IllegalStateException("this JVM does not support TLS", e);
         }
     }
 }

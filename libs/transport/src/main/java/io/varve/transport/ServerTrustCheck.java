@@ -59,18 +59,19 @@ final class ServerTrustCheck extends X509ExtendedTrustManager {
         X509Certificate shown = chain[0];
         Instant now = Instant.now();
         if (now.isAfter(shown.getNotAfter().toInstant())) {
-            return "its certificate expired on " + shown.getNotAfter().toInstant() + "; see varve cert status";
+            return "the server's certificate expired on " + shown.getNotAfter().toInstant() + "; see varve cert status";
         }
         if (now.isBefore(shown.getNotBefore().toInstant())) {
-            return "its certificate is valid from " + shown.getNotBefore().toInstant() + " only, and here it is " + now;
+            return "the server's certificate is not valid before "
+                    + shown.getNotBefore().toInstant() + ", and the local time is " + now;
         }
         if (isOfStranger(failure)) {
-            return "its certificate is of \""
-                    + CertificateNames.common(shown.getIssuerX500Principal()) + "\", which is not among those trusted ("
-                    + authorities + few() + "): another cluster, or an old file";
+            return "the server's certificate was issued by \"" + CertificateNames.common(shown.getIssuerX500Principal())
+                    + "\", which is not a trusted CA (" + authorities + few()
+                    + "): the server belongs to another cluster, or the CA file is out of date";
         }
-        return "its certificate is for " + CertificateNames.of(shown).hosts()
-                + ": connect by one of these, or issue it for this name, too";
+        return "the server's certificate is for " + CertificateNames.of(shown).hosts()
+                + ": connect with one of these names, or issue a certificate that also has the name you used";
     }
 
     /** Java's own list has a hundred. */

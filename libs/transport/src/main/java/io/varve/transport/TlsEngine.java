@@ -29,7 +29,7 @@ final class TlsEngine {
         try {
             return builder.sslProvider(PROVIDER).protocols("TLSv1.3", "TLSv1.2").build();
         } catch (SSLException e) {
-            throw new IllegalStateException("this Java cannot do TLS", e);
+            throw new IllegalStateException("this JVM does not support TLS", e);
         }
     }
 }

@@ -23,7 +23,7 @@ final class TlsGuard extends OpeningGuard {
             ctx.pipeline().remove(this);
             return;
         }
-        refuse(ctx, bytes, "it began without TLS");
+        refuse(ctx, bytes, "the client connected without TLS");
         var unused = ctx.writeAndFlush(refusal()).addListener(sent -> ctx.close());
     }
 

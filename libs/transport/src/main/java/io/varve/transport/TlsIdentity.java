@@ -22,8 +22,9 @@ record TlsIdentity(PrivateKey key, List<X509Certificate> chain) {
         if (!TlsEngine.signsWith(privateKey)) {
             throw new TlsFileException(
                     "the key in " + key.path() + " is " + privateKey.getAlgorithm()
-                            + ", and BoringSSL takes RSA and EC only",
-                    "issue another, or take Java's slower TLS on both sides: VARVE_JAVA_OPTS=-Dio.netty.handler.ssl.noOpenSsl=true");
+                            + ", but BoringSSL supports only RSA and EC",
+                    "issue an RSA or EC key, or use Java's slower TLS on both sides:"
+                            + " VARVE_JAVA_OPTS=-Dio.netty.handler.ssl.noOpenSsl=true");
         }
         List<X509Certificate> chain = new ArrayList<>(certificate.certificates());
         // Some tools write the authority first.
@@ -31,9 +32,10 @@ record TlsIdentity(PrivateKey key, List<X509Certificate> chain) {
                 .filter(one -> belongTogether(privateKey, one))
                 .findFirst()
                 .orElseThrow(() -> new TlsFileException(
-                        "the key in " + key.path() + " is not that of the certificate in "
+                        "the key in " + key.path() + " does not match the certificate in "
                                 + certificate.path().getFileName(),
-                        "both files must be of the same issue; while they are being replaced this passes by itself"));
+                        "use a key and a certificate that were issued together; if the files are being replaced, the"
+                                + " error clears by itself"));
         chain.remove(own);
         chain.add(0, own);
         return new TlsIdentity(privateKey, List.copyOf(chain));
@@ -48,10 +50,10 @@ record TlsIdentity(PrivateKey key, List<X509Certificate> chain) {
             certificate().checkValidity();
         } catch (CertificateException e) {
             throw new TlsFileException(
-                    "the certificate in " + file + " is valid from "
+                    "the certificate in " + file + " is not valid now: it is valid from "
                             + certificate().getNotBefore().toInstant() + " to "
-                            + certificate().getNotAfter().toInstant() + ", and not now",
-                    "issue a new one",
+                            + certificate().getNotAfter().toInstant(),
+                    "issue a new certificate",
                     e);
         }
     }

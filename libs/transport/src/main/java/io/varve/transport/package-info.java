@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What grpc-java needs for bulk data: hand-written marshallers, channel and server factories, buffer ownership. Knows
- * the protocol's generated classes, gRPC and Netty; nothing of logs, partitions or batches' insides.
+ * The network layer: hand-written gRPC marshallers for bulk data, channel and server factories, length-prefixed
+ * framing, TLS and connection limits. It depends on the protocol's generated classes, gRPC and Netty, and it treats
+ * record batches as opaque bytes.
  *
- * <p><b>Who owns a buffer.</b> Every reference to a {@code ByteBuf} has one owner.
+ * <p><b>Buffer ownership.</b> Every reference to a {@code ByteBuf} has exactly one owner.
+ *
  * <ul>
- *   <li>Receiving: {@code parse} allocates the payload, and owns it until it returns; a parse that fails halfway has
- *       released it. The listener's {@code onMessage} is handed the message and with it one reference: it passes that
- *       on or releases it, also when it throws. gRPC never drops a parsed message on the way there.
- *   <li>Sending: the sender keeps its reference and releases it after {@code sendMessage} returned or threw. gRPC's
- *       stream of the message holds a reference of its own from {@code stream()} to {@code close()}, which gRPC calls
- *       once whatever happens.
- *   <li>A sender sends only while {@code call.isReady()}. Then {@code sendMessage} frames at once, on the calling
- *       thread. Before a client's stream is ready gRPC may keep the message itself, beyond the sender's reference.
+ *   <li>Receiving: {@code parse} allocates the payload and owns it until it returns. If it fails, it releases the
+ *       payload. The listener's {@code onMessage} receives one reference with the message, and must pass it on or
+ *       release it, even when it throws. gRPC never drops a parsed message before that call.
+ *   <li>Sending: the sender keeps its reference and releases it after {@code sendMessage} has returned or thrown.
+ *       gRPC's stream of the message holds its own reference from {@code stream()} until {@code close()}, which gRPC
+ *       always calls exactly once.
+ *   <li>A sender may send only while {@code call.isReady()}, because {@code sendMessage} then serializes the message
+ *       immediately, on the calling thread. Before a client's stream is ready, gRPC may queue the message and use it
+ *       after the sender has released its reference.
  * </ul>
  */
 @NullMarked

@@ -142,12 +142,15 @@ class FrameServerTest {
         new Random(1).nextBytes(random);
         random[0] = (byte) 0x80;
         return Stream.of(
-                Arguments.of("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII), "it began with \"GET \""),
+                Arguments.of(
+                        "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII), "its first bytes were \"GET \""),
                 Arguments.of(new byte[] {0x16, 3, 1, 0, 5, 1, 2, 3}, "TLS"),
-                Arguments.of(new byte[] {0x7f, -1, -1, -1, 1}, "a frame of 2147483647 bytes, the limit is 1048576"),
-                Arguments.of(new byte[] {-1, -1, -1, -2}, "a frame of -2 bytes"),
-                Arguments.of(new byte[4], "a frame of 0 bytes"),
-                Arguments.of(random, "a frame of -"));
+                Arguments.of(
+                        new byte[] {0x7f, -1, -1, -1, 1},
+                        "a frame declares 2147483647 bytes, but the limit is 1048576"),
+                Arguments.of(new byte[] {-1, -1, -1, -2}, "a frame declares -2 bytes"),
+                Arguments.of(new byte[4], "a frame declares 0 bytes"),
+                Arguments.of(random, "a frame declares -"));
     }
 
     @ParameterizedTest
@@ -186,7 +189,8 @@ class FrameServerTest {
                 out.writeInt(FRAME_MAX);
                 writeSome(out, half);
             }
-            await().untilAsserted(() -> assertThat(lines()).anyMatch(line -> line.contains("half-received frames")));
+            await().untilAsserted(
+                            () -> assertThat(lines()).anyMatch(line -> line.contains("partially received frames")));
             try (Socket other = connect(server)) { // who sends whole frames notices nothing
                 new DataOutputStream(other.getOutputStream()).writeInt(1);
                 other.getOutputStream().write(9);

@@ -233,7 +233,7 @@ class MarshallerTest {
         try {
             parse.run();
         } catch (StatusRuntimeException e) {
-            assertThat(e).hasMessageContaining("a number of more than 10 bytes");
+            assertThat(e).hasMessageContaining("a varint has more than 10 bytes");
         }
     }
 

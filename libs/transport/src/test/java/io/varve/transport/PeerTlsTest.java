@@ -188,22 +188,21 @@ class PeerTlsTest {
         assertThat(call(PeerTls.open(Mode.STRICT, node(3, AUTHORITY), 3, HOSTS)
                         .forChannels()
                         .orElseThrow()))
-                .isEqualTo("node 3 says that it is node 2");
+                .isEqualTo("node 3 claims to be node 2");
     }
 
     @Test
     void shouldSayWhatOtherNodesWouldNotBelieve() throws Exception {
         assertThatThrownBy(() -> PeerTls.open(Mode.MIXED, node(1, AUTHORITY), 2, HOSTS))
-                .hasMessageContaining("is that of node 1, and this is node 2");
+                .hasMessageContaining("is for node 1, but this is node 2");
         assertThatThrownBy(() -> PeerTls.open(Mode.MIXED, files("user", AUTHORITY), 2, HOSTS))
-                .hasMessageContaining("is not one of a node");
+                .hasMessageContaining("is not a node certificate");
         assertThatThrownBy(() -> PeerTls.open(Mode.MIXED, node(2, AUTHORITY), 2, Set.of("db2.example")))
-                .hasMessageContaining("is for 127.0.0.1, but other nodes reach this one as db2.example");
+                .hasMessageContaining("is for 127.0.0.1, but other nodes reach this node as db2.example");
         Path two = node(2, AUTHORITY);
         Files.writeString(two.resolve("ca.crt"), STRANGER.getCertificatePEM());
-        assertThatThrownBy(() -> PeerTls.open(Mode.MIXED, two, 2, HOSTS))
-                .hasMessageContaining("no authority in ca.crt");
+        assertThatThrownBy(() -> PeerTls.open(Mode.MIXED, two, 2, HOSTS)).hasMessageContaining("no CA in ca.crt");
         assertThatThrownBy(() -> PeerTls.open(Mode.STRICT, directory.resolve("none"), 2, HOSTS))
-                .hasMessageContaining("there is no file");
+                .hasMessageContaining("does not exist");
     }
 }

@@ -97,7 +97,7 @@ class PemFileTest {
 
     @Test
     void shouldSayWhatIsWrong() {
-        assertThatThrownBy(() -> PemFile.read(directory.resolve("none"))).hasMessageContaining("there is no file");
+        assertThatThrownBy(() -> PemFile.read(directory.resolve("none"))).hasMessageContaining("does not exist");
         assertThatThrownBy(() -> file(made.getPrivateKeyPEM()).certificates()).hasMessageContaining("no certificate");
         assertThatThrownBy(() -> file(made.getCertificatePEM()).privateKey()).hasMessageContaining("no private key");
         assertThatThrownBy(

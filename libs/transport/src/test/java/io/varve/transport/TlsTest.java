@@ -191,7 +191,7 @@ class TlsTest {
 
         X509Bundle next = node().buildIssuedBy(STRANGER);
         Files.writeString(directory.resolve("tls.crt"), next.getCertificatePathPEM());
-        assertThatThrownBy(certificate::reload).hasMessageContaining("is not that of the certificate");
+        assertThatThrownBy(certificate::reload).hasMessageContaining("does not match the certificate");
         ask("localhost", trust(AUTHORITY));
 
         Files.writeString(directory.resolve("tls.key"), next.getPrivateKeyPEM());

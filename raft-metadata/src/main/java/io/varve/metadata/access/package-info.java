@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Users and rules: what the cluster has agreed on about them, and what follows from it for one question. */
+/** Users and ACLs as they are stored in the metadata, and the authorization decisions that follow from them. */
 @NullMarked
 package io.varve.metadata.access;
 

@@ -56,8 +56,8 @@ final class NecessaryMoves {
             if (must) {
                 problem(
                         p,
-                        "is on its way to nodes " + partition.wantedReplicas() + " and is left alone",
-                        "plan again when it has arrived");
+                        "is being reassigned to nodes " + partition.wantedReplicas() + " and is left out of the plan",
+                        "plan again when that reassignment has completed");
             }
             return;
         }
@@ -67,9 +67,9 @@ final class NecessaryMoves {
                         p,
                         MetadataError.of(
                                 ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE,
-                                "partition " + layout.origin(p).name() + " has no leader, so nobody can copy it",
-                                "varve partition state "
-                                        + layout.origin(p).topic().name() + " tells who is missing"));
+                                "partition " + layout.origin(p).name() + " has no leader, so it cannot be copied",
+                                "see which replicas are missing with varve partition state "
+                                        + layout.origin(p).topic().name()));
             }
             return;
         }
@@ -106,7 +106,7 @@ final class NecessaryMoves {
             if (nodes.leaves(node)) {
                 int to = best(p, node);
                 if (to == NONE) {
-                    cannot(p, "cannot leave node " + nodes.node(node).id());
+                    cannot(p, "cannot be moved off node " + nodes.node(node).id());
                 } else {
                     layout.pass(p, node, to);
                 }
@@ -115,7 +115,7 @@ final class NecessaryMoves {
         while (layout.replicas(p).length < wanted) {
             int to = best(p, NONE);
             if (to == NONE) {
-                cannot(p, "cannot have more than " + layout.replicas(p).length + " replicas instead of " + wanted);
+                cannot(p, "can have only " + layout.replicas(p).length + " replicas instead of " + wanted);
                 return;
             }
             layout.add(p, to);
@@ -126,8 +126,8 @@ final class NecessaryMoves {
         String away = nodes.keeping();
         problem(
                 p,
-                what + ": every node that takes replicas has one already"
-                        + (away.isEmpty() ? "" : ", but for those that are down or drained: " + away),
+                what + ": every node that accepts replicas already hosts one"
+                        + (away.isEmpty() ? "" : ", except for nodes that are down or drained: " + away),
                 "add a node, or ask for fewer replicas");
     }
 

@@ -99,7 +99,7 @@ final class NodeTable {
     int number(int id) {
         var number = numbers.get(id);
         if (number == null) {
-            throw new IllegalStateException("node " + id + " holds a replica and is not registered");
+            throw new IllegalStateException("node " + id + " hosts a replica but is not registered");
         }
         return number;
     }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Plans which replicas to move so that nodes hold and lead about the same, and those that are to leave hold nothing. Pure:
- * an image, sizes and a goal in, a list of moves out. Nothing here moves anything.
+ * Plans reassignments that balance replicas and leaders across the nodes, and that empty the nodes being
+ * decommissioned. The planner is pure: it takes an image, partition sizes and a goal, and returns a list of moves
+ * without executing them.
  */
 @NullMarked
 package io.varve.metadata.balance;

@@ -4,48 +4,53 @@ package io.varve.metadata.broker;
 import io.varve.metadata.BrokerHeartbeat;
 import io.varve.metadata.image.MetadataError;
 
-/** What the shell around {@link BrokerLifecycle} must do. *Immutable.* */
+/** An action that the caller of {@link BrokerLifecycle} must perform. <i>Immutable.</i> */
 public sealed interface BrokerAction {
 
-    /** Ask this voter to register the node; tell {@code onRegistered} or {@code onRefused} with the request's number. */
+    /**
+     * Send a registration to voter {@code to}, then call {@code onRegistered} or {@code onRefused} with the request
+     * number.
+     */
     record Register(long request, int to) implements BrokerAction {}
 
-    /** Write the epoch so that it survives a power loss, then tell {@code onEpochStored}. */
+    /** Store the node epoch so that it survives a power loss, then call {@code onEpochStored}. */
     record StoreEpoch(long brokerEpoch) implements BrokerAction {}
 
-    /** Send it to this voter, on the stream to it; tell {@code onHeartbeatAnswered} or {@code onRefused}. */
+    /**
+     * Send the heartbeat on the stream to voter {@code to}, then call {@code onHeartbeatAnswered} or {@code onRefused}.
+     */
     record SendHeartbeat(long request, int to, BrokerHeartbeat heartbeat) implements BrokerAction {}
 
-    /** The metadata here should soon be at this index: tell the metadata follower that it is wanted. */
+    /** Tell the metadata follower that this node needs this index soon. */
     record WantMetadata(long index) implements BrokerAction {}
 
-    /** The image has this node unfenced, under this registration. */
+    /** The image shows this registration of the node as unfenced. */
     record Unfenced() implements BrokerAction {}
 
-    /** The image has it fenced again, or registered anew: somebody else leads what it led. */
+    /** The image shows the node as fenced or registered again, so it no longer leads its partitions. */
     record Fenced() implements BrokerAction {}
 
-    /** No answer for most of a session: only what needs no lease may go on. */
+    /** The controller has not responded for most of a session. Only work that needs no lease may continue. */
     record Isolated() implements BrokerAction {}
 
-    /** Answers come again. */
+    /** The controller is responding again. */
     record Connected() implements BrokerAction {}
 
     /**
-     * Close every log after flushing it, then write the proof of a clean stop, and tell {@code onMarked}. Nothing may be
-     * written to a log any more (P29).
+     * Flush and close every log, write the clean-shutdown marker, and call {@code onMarked}. No log may be written
+     * afterwards (P29).
      *
-     * @param brokerEpoch that the proof names; 0: there is nothing to prove, so no proof is written
+     * @param brokerEpoch the node epoch to store in the marker, or 0 to write no marker
      */
     record FlushAndMark(long brokerEpoch) implements BrokerAction {}
 
     /**
-     * This process ends as it was asked to.
+     * Exit the process, because a requested shutdown has finished.
      *
-     * @param clean whether the proof of a clean stop is written
+     * @param clean whether the clean-shutdown marker was written
      */
     record Exit(boolean clean) implements BrokerAction {}
 
-    /** This process must end. */
+    /** Stop the process because of an error. */
     record Stop(MetadataError why) implements BrokerAction {}
 }

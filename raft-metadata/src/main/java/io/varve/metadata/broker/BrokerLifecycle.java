@@ -316,8 +316,8 @@ public final class BrokerLifecycle {
         if (self.isEmpty() && index >= brokerEpoch && isMember() && state != State.FLUSHING) {
             return stop(MetadataError.of(
                     ErrorReason.ERROR_REASON_BROKER_ID_NOT_REGISTERED,
-                    "node " + nodeId + " was taken out of the cluster while nobody heard it",
-                    "start it again, and it joins as a new one"));
+                    "node " + nodeId + " was removed from the cluster while it was unreachable",
+                    "start it again to join the cluster as a new node"));
         }
         if (self.isEmpty() || self.get().epoch() < brokerEpoch) {
             return List.of();
@@ -353,8 +353,9 @@ public final class BrokerLifecycle {
         }
         return stop(MetadataError.of(
                 ErrorReason.ERROR_REASON_STALE_BROKER_EPOCH,
-                "node " + nodeId + " was registered again, as " + self.epoch() + " after " + brokerEpoch,
-                "another process runs with this node's directory or id: stop one of them"));
+                "node " + nodeId + " was registered again with node epoch " + self.epoch()
+                        + ", while this process has node epoch " + brokerEpoch,
+                "stop one of the two processes that use this node's directory or id"));
     }
 
     private void onFencing(boolean fenced, long nowNanos, List<BrokerAction> actions) {

@@ -31,7 +31,7 @@ final class ControllerContact {
 
     private static List<Integer> checked(List<Integer> voters) {
         if (voters.isEmpty()) {
-            throw new IllegalArgumentException("there is no voter to ask");
+            throw new IllegalArgumentException("the list of voters is empty");
         }
         return List.copyOf(voters);
     }

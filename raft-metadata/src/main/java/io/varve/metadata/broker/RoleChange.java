@@ -4,20 +4,25 @@ package io.varve.metadata.broker;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
 
-/** What a node must do with one of its replicas. *Immutable.* */
+/** A change that a node must apply to one of its replicas. <i>Immutable.</i> */
 public sealed interface RoleChange {
 
     ReplicaId replica();
 
-    /** Be there, and do not lead. Leading in an earlier epoch ends: what waits in it fails (P5). */
+    /**
+     * Host the replica without leading it. This ends leadership of an earlier epoch and fails its pending requests
+     * (P5).
+     */
     record Hold(ReplicaId replica, PartitionImage state) implements RoleChange {}
 
-    /** Lead in the state's leader epoch; if that is the present one, only the state changes. */
+    /** Lead in the state's leader epoch. If the replica already leads in that epoch, only the state changes. */
     record Lead(ReplicaId replica, PartitionImage state) implements RoleChange {}
 
-    /** The metadata removed it in so many words: its files go. */
+    /** Delete the replica's files, because the metadata explicitly removed it. */
     record Delete(ReplicaId replica) implements RoleChange {}
 
-    /** A whole image does not know it: its files are put aside, because an image may also be a wrong one. */
+    /**
+     * Move the replica's files aside, because a full image does not list it. They are kept in case the image is wrong.
+     */
     record SetAside(ReplicaId replica) implements RoleChange {}
 }

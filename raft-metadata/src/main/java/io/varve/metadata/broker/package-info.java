@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What a node makes of the metadata: its own registration, and the roles of its replicas. Pure: events in, actions out.
+ * A node's reaction to the metadata: the life cycle of its registration, and the roles of its replicas. These are pure
+ * cores, which take events and return actions.
  */
 @NullMarked
 package io.varve.metadata.broker;

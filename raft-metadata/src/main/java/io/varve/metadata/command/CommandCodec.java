@@ -58,11 +58,11 @@ public final class CommandCodec {
         try {
             var in = Command.parseFrom(bytes);
             if (in.getFormat() == 0 || in.getType() == CommandType.COMMAND_TYPE_UNSPECIFIED) {
-                return new Decoded.Malformed("a command without format or type");
+                return new Decoded.Malformed("the command has no format or type");
             }
             if (in.getFormat() != FORMAT || in.getType() == CommandType.UNRECOGNIZED || in.getVersion() > VERSION) {
-                return new Decoded.TooNew("command of format " + in.getFormat() + ", type " + in.getTypeValue()
-                        + ", version " + in.getVersion() + "; this software knows format " + FORMAT
+                return new Decoded.TooNew("the command has format " + in.getFormat() + ", type " + in.getTypeValue()
+                        + ", version " + in.getVersion() + ", but this release supports only format " + FORMAT
                         + ", types up to " + BodyCodec.HIGHEST_TYPE.getNumber() + ", version " + VERSION);
             }
             return new Decoded.Understood(new MetadataCommand(

@@ -80,7 +80,7 @@ final class TopicBodyCodec {
         var changes = new TreeMap<String, Optional<String>>();
         for (var c : in.getChangesList()) {
             if (changes.put(c.getName(), c.hasValue() ? Optional.of(c.getValue()) : Optional.empty()) != null) {
-                throw new IllegalArgumentException("config " + c.getName() + " twice");
+                throw new IllegalArgumentException("config " + c.getName() + " occurs twice");
             }
         }
         return new AlterConfigs(Uuids.fromBytes(in.getTopicId()), changes);

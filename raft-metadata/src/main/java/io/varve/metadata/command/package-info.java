@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The commands that change the metadata, and their bytes. Depends on the image and the generated messages only.
+ * The commands that change the metadata, and their serialized form. This package depends only on the image and the
+ * generated messages.
  */
 @NullMarked
 package io.varve.metadata.command;

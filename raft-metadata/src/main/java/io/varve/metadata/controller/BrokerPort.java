@@ -4,15 +4,16 @@ package io.varve.metadata.controller;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.image.ReplicaId;
 
-/** How the active controller reaches out to nodes. Never answers within a call. */
+/** The active controller's calls to other nodes. A result is always delivered later, never during the call. */
 public interface BrokerPort {
 
-    /** Connects once to the node-to-node port of this node; {@link ControllerCore#onDialed} hears what came of it. */
+    /** Tries once to connect to the node's peer port, and reports the result to {@link ControllerCore#onDialed}. */
     void dial(BrokerRef broker);
 
     /**
-     * Asks what this node has of a partition that nobody leads; {@link ControllerCore#onReplicaReport} hears the answer, of
-     * which a node that is there always has one. A call that is never answered is made again.
+     * Asks the node for the state of its replica of a leaderless partition, and reports the response to
+     * {@link ControllerCore#onReplicaReport}. A reachable node always responds. The controller repeats a call that gets
+     * no response.
      */
     void askReplica(BrokerRef broker, ReplicaId replica);
 }

@@ -6,19 +6,19 @@ import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.command.MetadataCommand;
 import java.util.Set;
 
-/** Where the controller's commands go. */
+/** Submits the controller's commands to the metadata log. */
 @FunctionalInterface
 public interface CommandPort {
 
-    /** Submits a command; the answer comes later, on the controller's loop. Never answers within this call. */
+    /** Submits a command. The completion is called later on the controller's loop, never during this call. */
     void submit(MetadataCommand command, Completion completion);
 
-    /** The nodes that keep the log; none while that is not known. */
+    /** Returns the node ids of the voters, or an empty set while they are unknown. */
     default Set<Integer> voters() {
         return Set.of();
     }
 
-    /** Takes the answer to one command. Exactly one of the two is called, once. */
+    /** Receives the result of one command. Exactly one of the methods is called, once. */
     interface Completion {
 
         void applied(ApplyReply reply);

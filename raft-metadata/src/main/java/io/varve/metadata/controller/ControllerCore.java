@@ -57,7 +57,8 @@ import java.util.function.Supplier;
 public final class ControllerCore {
 
     private static final long NONE = 0;
-    private static final String GONE = "its peer port refused twice, or was silent after its connection closed";
+    private static final String GONE =
+            "its peer port refused two connections, or did not respond after its connection closed";
 
     // After a comparison that was not made; doubles, because a busy cluster may pass over many.
     private static final long COMPARE_AGAIN_NANOS = 1_000_000_000L;
@@ -245,9 +246,9 @@ public final class ControllerCore {
                 .findFirst()
                 .map(voter -> MetadataError.of(
                         ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
-                        "node " + voter + " keeps the metadata log and has never registered, so nobody knows what it"
-                                + " understands",
-                        "start it first"));
+                        "node " + voter
+                                + " is a voter but has never registered, so the feature levels that it supports are unknown",
+                        "start that node first"));
     }
 
     /** A process registers once: a copy of its registration that comes late must not supersede its successor. */
@@ -281,7 +282,7 @@ public final class ControllerCore {
         var broker = now.broker(ref.nodeId()).orElseThrow();
         var liveness = broker.liveness();
         if (heartbeat.directoryFailed() && !liveness.directoryOffline()) {
-            decide(new TakeDirectoryOffline(ref, "the node says that its directory failed"));
+            decide(new TakeDirectoryOffline(ref, "the node reported that its storage directory failed"));
         } else if (heartbeat.wantShutdown() && !liveness.shuttingDown()) {
             decide(new BeginShutdown(ref));
         } else if (!heartbeat.wantFence() && heartbeat.appliedIndex() >= ref.brokerEpoch()) {
@@ -307,13 +308,13 @@ public final class ControllerCore {
         if (broker.isEmpty() || broker.get().epoch() < ref.brokerEpoch()) {
             return Optional.of(MetadataRejection.notApplied(
                     ErrorReason.ERROR_REASON_BROKER_ID_NOT_REGISTERED,
-                    "node " + ref.nodeId() + " is not registered under broker epoch " + ref.brokerEpoch()));
+                    "node " + ref.nodeId() + " is not registered with node epoch " + ref.brokerEpoch()));
         }
         return broker.get().epoch() == ref.brokerEpoch()
                 ? Optional.empty()
                 : Optional.of(MetadataRejection.notApplied(
                         ErrorReason.ERROR_REASON_STALE_BROKER_EPOCH,
-                        "node " + ref.nodeId() + ": broker epoch " + ref.brokerEpoch() + " is over, it is "
+                        "node " + ref.nodeId() + ": node epoch " + ref.brokerEpoch() + " is stale; the current one is "
                                 + broker.get().epoch()));
     }
 
@@ -362,7 +363,7 @@ public final class ControllerCore {
         begin(nowNanos);
         var now = image.get();
         fence(dialling.gone(now), GONE);
-        fence(liveness.toFence(now, nowNanos), "silent for a session");
+        fence(liveness.toFence(now, nowNanos), "no heartbeat arrived within the session timeout");
         shutdown.retain(now);
         fencedIndex.keySet().removeIf(ref -> notCurrent(now, ref).isPresent());
         if (!electing) {

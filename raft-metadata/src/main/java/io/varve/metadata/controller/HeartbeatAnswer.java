@@ -4,11 +4,11 @@ package io.varve.metadata.controller;
 import io.varve.metadata.HeartbeatReply;
 import io.varve.metadata.MetadataRejection;
 
-/** What a node's sign of life came to. *Immutable.* */
+/** The controller's response to a node's heartbeat. <i>Immutable.</i> */
 public sealed interface HeartbeatAnswer {
 
     record Accepted(HeartbeatReply reply) implements HeartbeatAnswer {}
 
-    /** Not the active controller, or not the node's current registration. */
+    /** The receiver is not the active controller, or the sender's registration is not current. */
     record Refused(MetadataRejection rejection) implements HeartbeatAnswer {}
 }

@@ -3,19 +3,20 @@ package io.varve.metadata.controller;
 
 import io.varve.metadata.image.ReplicaReport;
 
-/** What came of asking a node about its copy of a partition (P31). *Immutable.* */
+/** The result of asking a node about its replica of a partition (P31). <i>Immutable.</i> */
 public sealed interface ReplicaAnswer {
 
-    /** What it has. */
+    /** The node reported the state of its log. */
     record Report(ReplicaReport report) implements ReplicaAnswer {}
 
-    /** Nobody said anything, or nothing yet: worth asking again. */
+    /** The node did not respond, or has no report yet. The controller should ask again. */
     record Unreachable() implements ReplicaAnswer {}
 
     /**
-     * The node is there, and its copy is of no use until it starts again: as if it had registered it as damaged (P34).
+     * The node is reachable, but its replica is unusable until it restarts. The controller treats the replica as
+     * damaged (P34).
      *
-     * @param why for people
+     * @param why a human-readable reason
      */
     record Unusable(String why) implements ReplicaAnswer {}
 }

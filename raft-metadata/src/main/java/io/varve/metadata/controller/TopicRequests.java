@@ -92,12 +92,12 @@ public final class TopicRequests {
                 : MetadataError.of(
                         ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
                         "there is no topic " + name,
-                        "see: varve topic list");
+                        "list the topics with varve topic list");
     }
 
     private static MetadataError internal(String name) {
         return MetadataError.of(
                 ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
-                "topic " + name + " belongs to the cluster itself and cannot be deleted");
+                "topic " + name + " is an internal topic of the cluster and cannot be deleted");
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the active controller decides. Pure: events and ports in, no thread, clock or chance; time comes with events.
+ * The decisions of the active controller, such as fencing nodes and electing leaders. This is a pure core: it takes
+ * events and calls ports, uses no threads, clocks or random numbers, and receives the time as a field of each event.
  */
 @NullMarked
 package io.varve.metadata.controller;

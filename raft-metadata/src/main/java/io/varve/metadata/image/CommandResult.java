@@ -6,38 +6,42 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * What a command came to. *Immutable.* Part of the image, because the answers to commands that must not be executed
- * twice are remembered there.
+ * The result of a command. <i>Immutable.</i> Results are stored in the image, so that a retry of a command with a
+ * request id gets the original result and is not executed again.
  */
 public sealed interface CommandResult {
 
-    /** Nothing happened (but for a bumped partition epoch, P21). */
+    /** The command was refused. Nothing changed, except that a partition epoch may have been incremented (P21). */
     record Rejected(MetadataError error) implements CommandResult {}
 
-    /** It was done, and there is nothing to tell. */
+    /** The command succeeded and has no result value. */
     record Done() implements CommandResult {}
 
-    /** @param brokerEpoch of the registration just made */
+    /**
+     * The node was registered.
+     *
+     * @param brokerEpoch the node epoch of the new registration
+     */
     record BrokerRegistered(long brokerEpoch) implements CommandResult {}
 
-    /** One for each topic of the command, in the same order. */
+    /** One result for each topic of the command, in the same order. */
     record Topics(List<TopicResult> topics) implements CommandResult {
         public Topics {
             topics = List.copyOf(topics);
         }
     }
 
-    /** One for each partition of the command, in the same order. */
+    /** One result for each partition of the command, in the same order. */
     record Partitions(List<PartitionResult> partitions) implements CommandResult {
         public Partitions {
             partitions = List.copyOf(partitions);
         }
     }
 
-    /** {@code first} to {@code first + count - 1} belong to whoever asked. */
+    /** The producer ids {@code first} to {@code first + count - 1} are allocated to the requesting node. */
     record ProducerIds(long first, int count) implements CommandResult {}
 
-    /** What became of one topic; {@code error} is empty when it went well. */
+    /** The result for one topic. {@code error} is empty on success. */
     record TopicResult(
             String name, UUID topicId, int partitions, int replicationFactor, Optional<MetadataError> error) {
 
@@ -51,11 +55,14 @@ public sealed interface CommandResult {
         }
     }
 
-    /** What became of one partition: its state now (empty if there is no such partition), and why not. */
+    /**
+     * The result for one partition: its current state, which is empty if it does not exist, and the error if it was
+     * refused.
+     */
     record PartitionResult(
             UUID topicId, int partition, Optional<PartitionImage> state, Optional<MetadataError> error) {}
 
-    /** Whether the whole command was refused. */
+    /** Returns the error if the whole command was refused. */
     default Optional<MetadataError> rejection() {
         return this instanceof Rejected r ? Optional.of(r.error()) : Optional.empty();
     }

@@ -106,8 +106,8 @@ public record MetadataImage(
      */
     public MetadataImage plus(MetadataDelta delta) {
         if (delta.prevIndex() != index) {
-            throw new IllegalArgumentException(
-                    "delta " + delta.index() + " follows index " + delta.prevIndex() + ", the image is at " + index);
+            throw new IllegalArgumentException("delta " + delta.index() + " follows index " + delta.prevIndex()
+                    + ", but the image is at index " + index);
         }
         var image = this;
         for (var r : delta.records()) {
@@ -153,7 +153,8 @@ public record MetadataImage(
     }
 
     private TopicImage topicOfPartition(UUID id) {
-        return topics.find(id).orElseThrow(() -> new IllegalArgumentException("partition of unknown topic " + id));
+        return topics.find(id)
+                .orElseThrow(() -> new IllegalArgumentException("a partition belongs to the unknown topic " + id));
     }
 
     /** All facts, in the order in which they rebuild this image from {@link #EMPTY}. */

@@ -123,7 +123,7 @@ public final class RecordCodec {
             case SECURITY, USER, USER_REMOVED, RULE, RULE_REMOVED, QUOTA, REVOKED_CERTIFICATE ->
                 SecurityCodec.decode(in);
             case RECORD_NOT_SET ->
-                throw new IllegalArgumentException("a metadata record of an unknown kind: this software is too old");
+                throw new IllegalArgumentException("a metadata record has an unknown type: this release is too old");
         };
     }
 
@@ -186,7 +186,8 @@ public final class RecordCodec {
             case BROKER_DUTY_UNSPECIFIED -> Duty.ALL;
             case BROKER_DUTY_FOLLOW -> Duty.FOLLOW;
             case BROKER_DUTY_LEAVE -> Duty.LEAVE;
-            case UNRECOGNIZED -> throw new IllegalArgumentException("an unknown duty: this software is too old");
+            case UNRECOGNIZED ->
+                throw new IllegalArgumentException("a node has an unknown duty: this release is too old");
         };
     }
 
@@ -307,7 +308,7 @@ public final class RecordCodec {
             case TOPIC_DURABILITY_FLUSHED -> Durability.FLUSHED;
             case TOPIC_DURABILITY_WRITTEN -> Durability.WRITTEN;
             case TOPIC_DURABILITY_UNSPECIFIED, UNRECOGNIZED ->
-                throw new IllegalArgumentException("an unknown durability: this software is too old");
+                throw new IllegalArgumentException("a topic has an unknown durability: this release is too old");
         };
     }
 
@@ -323,7 +324,7 @@ public final class RecordCodec {
         var out = new TreeMap<String, String>();
         for (var c : configs) {
             if (out.put(c.getName(), c.getValue()) != null) {
-                throw new IllegalArgumentException("config " + c.getName() + " twice");
+                throw new IllegalArgumentException("config " + c.getName() + " occurs twice");
             }
         }
         return out;

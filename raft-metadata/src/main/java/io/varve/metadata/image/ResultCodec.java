@@ -69,7 +69,7 @@ public final class ResultCodec {
                 new ProducerIds(
                         reply.getProducerIds().getFirst(),
                         reply.getProducerIds().getCount());
-            case RESULT_NOT_SET -> throw new IllegalArgumentException("a reply of an unknown kind");
+            case RESULT_NOT_SET -> throw new IllegalArgumentException("a reply has an unknown type");
         };
     }
 

@@ -79,7 +79,7 @@ public final class SecurityCodec {
                                 in.getQuota().getConsumeBytesPerSecond()));
             case REVOKED_CERTIFICATE ->
                 new RevocationRecord(in.getRevokedCertificate().getSerial());
-            default -> throw new IllegalArgumentException("no fact about users and rules: " + in.getRecordCase());
+            default -> throw new IllegalArgumentException("the record is not a security record: " + in.getRecordCase());
         };
     }
 

@@ -83,30 +83,31 @@ public final class SnapshotCodec {
     /** @throws SnapshotException if these bytes are not what {@link #encode} made, or a newer software's */
     public static MetadataImage decode(byte[] bytes) throws SnapshotException {
         if (bytes.length < PREAMBLE_LENGTH + CRC_LENGTH) {
-            throw new SnapshotException("metadata snapshot of " + bytes.length + " bytes is too short");
+            throw new SnapshotException("the metadata snapshot is too short: it has only " + bytes.length + " bytes");
         }
         var preamble = ByteBuffer.wrap(bytes, 0, PREAMBLE_LENGTH);
         for (byte expected : MAGIC) {
             if (preamble.get() != expected) {
-                throw new SnapshotException("not a metadata snapshot: the magic is wrong");
+                throw new SnapshotException("the file is not a metadata snapshot: its magic number is wrong");
             }
         }
         int bodyEnd = bytes.length - CRC_LENGTH;
         int stored = ByteBuffer.wrap(bytes).getInt(bodyEnd);
         int computed = crc(bytes, bodyEnd);
         if (stored != computed) {
-            throw new SnapshotException(
-                    String.format("metadata snapshot is damaged: its CRC is %08x, stored is %08x", computed, stored));
+            throw new SnapshotException(String.format(
+                    "the metadata snapshot is damaged: its computed CRC is %08x, but the stored CRC is %08x",
+                    computed, stored));
         }
         int version = preamble.getInt();
         if (version != VERSION) {
-            throw new SnapshotException(
-                    "metadata snapshot has version " + version + ", this software knows " + VERSION);
+            throw new SnapshotException("the metadata snapshot has version " + version
+                    + ", but this release supports only version " + VERSION);
         }
         try {
             return body(CodedInputStream.newInstance(bytes, PREAMBLE_LENGTH, bodyEnd - PREAMBLE_LENGTH));
         } catch (IOException | IllegalArgumentException e) {
-            throw new SnapshotException("metadata snapshot cannot be read: " + e.getMessage(), e);
+            throw new SnapshotException("the metadata snapshot cannot be read: " + e.getMessage(), e);
         }
     }
 
@@ -118,7 +119,8 @@ public final class SnapshotCodec {
             image = image.plus(shared.in(RecordCodec.decode(ImageRecord.parseFrom(in.readByteArray()))));
         }
         if (!in.isAtEnd()) {
-            throw new IllegalArgumentException("bytes after the last of " + header.getRecordCount() + " records");
+            throw new IllegalArgumentException(
+                    "extra bytes follow the last of " + header.getRecordCount() + " records");
         }
         return image.at(header.getIndex(), header.getTerm());
     }

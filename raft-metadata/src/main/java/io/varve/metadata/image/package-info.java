@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The metadata of the cluster as immutable values, and their bytes. Depends on nothing but the generated messages:
- * no clock, no chance, no threads, no files.
+ * The cluster's metadata as immutable values, and their serialized form. This package uses no clocks, random numbers,
+ * threads or files.
  */
 @NullMarked
 package io.varve.metadata.image;

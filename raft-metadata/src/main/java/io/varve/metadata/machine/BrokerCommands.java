@@ -110,15 +110,16 @@ final class BrokerCommands {
         if (!c.features().contains(level)) {
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
-                    "node " + c.nodeId() + " understands feature levels "
-                            + c.features().min() + " to " + c.features().max() + ", the cluster is at " + level,
-                    "run a version of the software that understands level " + level));
+                    "node " + c.nodeId() + " supports feature levels "
+                            + c.features().min() + " to " + c.features().max() + ", but the cluster is at level "
+                            + level,
+                    "run a release that supports level " + level));
         }
         if (old.isPresent() && !old.get().fenced() && !sameDirectory(old.get(), c)) {
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_DUPLICATE_BROKER_REGISTRATION,
-                    "node id " + c.nodeId() + " is alive with directory "
-                            + old.get().identity().directoryId() + ", this is directory "
+                    "node id " + c.nodeId() + " is in use by a live node with directory "
+                            + old.get().identity().directoryId() + ", and this node has directory "
                             + c.identity().directoryId(),
                     "give this node another id, or stop the other one and wait until it is fenced"));
         }
@@ -129,7 +130,7 @@ final class BrokerCommands {
                         ErrorReason.ERROR_REASON_DUPLICATE_BROKER_REGISTRATION,
                         "directory " + c.identity().directoryId() + " belongs to node " + b.id() + ", not to node "
                                 + c.nodeId(),
-                        "a directory must not be copied to another node: format a new one"));
+                        "format a new directory; never copy a storage directory to another node"));
     }
 
     private static boolean sameDirectory(BrokerImage b, RegisterBroker c) {
@@ -171,8 +172,8 @@ final class BrokerCommands {
         if (broker.liveness().directoryOffline()) {
             return new Rejected(MetadataError.of(
                     ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR,
-                    "node " + node + ": its data directory failed under broker epoch " + broker.epoch(),
-                    "look at its disk, then restart the node"));
+                    "node " + node + ": its storage directory failed in node epoch " + broker.epoch(),
+                    "check its disk, then restart the node"));
         }
         if (broker.fenced()) {
             draft.emit(new BrokerRecord(broker.unfence()));
@@ -189,7 +190,7 @@ final class BrokerCommands {
         long first = draft.image().nextProducerId();
         if (first > Long.MAX_VALUE - PRODUCER_ID_BLOCK) {
             return new Rejected(MetadataError.of(
-                    ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR, "producer ids are used up at " + first));
+                    ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR, "producer ids are exhausted at " + first));
         }
         draft.emit(new ProducerIdsRecord(first + PRODUCER_ID_BLOCK));
         return new ProducerIds(first, PRODUCER_ID_BLOCK);

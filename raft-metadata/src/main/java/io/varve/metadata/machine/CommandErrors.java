@@ -20,16 +20,16 @@ final class CommandErrors {
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_BROKER_ID_NOT_REGISTERED,
                     "node " + ref.nodeId() + " is not registered",
-                    "register it first"));
+                    "register the node first"));
         }
         long epoch = broker.get().epoch();
         return epoch == ref.brokerEpoch()
                 ? Optional.empty()
                 : Optional.of(MetadataError.of(
                         ErrorReason.ERROR_REASON_STALE_BROKER_EPOCH,
-                        "node " + ref.nodeId() + ": broker epoch " + ref.brokerEpoch() + " is not the current one, "
-                                + epoch,
-                        "it was registered again since; restart it or register it again"));
+                        "node " + ref.nodeId() + ": node epoch " + ref.brokerEpoch()
+                                + " is not the current one, which is " + epoch,
+                        "restart the node or register it again; a newer registration has replaced this one"));
     }
 
     static MetadataError unknownTopic(UUID topicId) {

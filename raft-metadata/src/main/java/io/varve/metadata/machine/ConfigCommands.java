@@ -79,8 +79,8 @@ final class ConfigCommands {
                 .findFirst()
                 // P24 clears the elr with any such change, and with it the knowledge that these hold everything.
                 .ifPresent(waiting -> problems.add(TopicConfigCatalog.MIN_INSYNC_REPLICAS
-                        + " cannot change while partition " + waiting.partition() + " waits for nodes " + waiting.elr()
-                        + " to come back"));
+                        + " cannot be changed while partition " + waiting.partition()
+                        + " waits for its eligible leader replicas on nodes " + waiting.elr() + " to come back"));
         return problems;
     }
 
@@ -96,7 +96,7 @@ final class ConfigCommands {
         }
         var current = TopicConfigCatalog.value(topic, name);
         if (key.fixedAtCreation() && !value.orElse(key.defaultValue()).equals(current)) {
-            return Optional.of(name + " is chosen when a topic is created and stays " + current);
+            return Optional.of(name + " cannot be changed after a topic is created; it remains " + current);
         }
         return value.flatMap(key::problem);
     }

@@ -42,7 +42,7 @@ final class DutyCommands {
         if (!broker.get().fenced()) {
             return new Rejected(MetadataError.of(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "node " + node + " is running, and would register again",
+                    "node " + node + " is running and would register again",
                     "stop it first"));
         }
         var held = held(draft, node);
@@ -68,14 +68,14 @@ final class DutyCommands {
                 ? Optional.empty()
                 : Optional.of(MetadataError.of(
                         ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                        "node " + node + " is among the replicas of " + count + " partitions, such as " + first,
-                        "move them to other nodes first"));
+                        "node " + node + " still hosts replicas of " + count + " partitions, such as " + first,
+                        "reassign them to other nodes first"));
     }
 
     private static MetadataError unknown(int node) {
         return MetadataError.of(
                 ErrorReason.ERROR_REASON_BROKER_ID_NOT_REGISTERED,
                 "node " + node + " is not registered",
-                "varve broker list shows the nodes");
+                "list the nodes with varve broker list");
     }
 }

@@ -60,7 +60,11 @@ final class ElectionCommands {
     private static Optional<MetadataError> transfer(
             Draft draft, PartitionToElect one, PartitionImage p, boolean stays) {
         if (one.target().isEmpty()) {
-            return refuse(ErrorReason.ERROR_REASON_INVALID_REQUEST, draft, one, "a transfer names nobody");
+            return refuse(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    draft,
+                    one,
+                    "the leadership transfer names no target node");
         }
         var target = one.target().get();
         var stale = CommandErrors.notCurrent(draft.image(), target);
@@ -76,14 +80,14 @@ final class ElectionCommands {
                     ErrorReason.ERROR_REASON_ELECTION_NOT_NEEDED,
                     draft,
                     one,
-                    "node " + first + " leads already, in leader epoch " + p.leaderEpoch());
+                    "node " + first + " is already the leader, in leader epoch " + p.leaderEpoch());
         }
         if (!p.isr().contains(first) || !draft.image().isEligible(first)) {
             return refuse(
                     ErrorReason.ERROR_REASON_ELIGIBLE_LEADERS_NOT_AVAILABLE,
                     draft,
                     one,
-                    "node " + first + " is not in sync; in sync are " + p.isr());
+                    "node " + first + " is not in sync; the ISR is " + p.isr());
         }
         draft.emit(one.topicId(), p.next(p.inSync(), new Leadership(first, p.leaderEpoch() + 1, stays)));
         return Optional.empty();
@@ -93,17 +97,23 @@ final class ElectionCommands {
     private static Optional<MetadataError> unclean(
             Draft draft, PartitionToElect one, PartitionImage p, long nowMillis) {
         if (p.hasLeader()) {
-            return refuse(ErrorReason.ERROR_REASON_ELECTION_NOT_NEEDED, draft, one, "node " + p.leader() + " leads");
+            return refuse(
+                    ErrorReason.ERROR_REASON_ELECTION_NOT_NEEDED, draft, one, "node " + p.leader() + " is the leader");
         }
         if ((!p.isr().isEmpty() || !p.elr().isEmpty()) && !overrides(draft, one, p)) {
             return refuse(
                     ErrorReason.ERROR_REASON_ELECTION_NOT_NEEDED,
                     draft,
                     one,
-                    "nodes " + p.isr() + " and " + p.elr() + " hold every record: wait for one of them");
+                    "the ISR " + p.isr() + " and the eligible leader replicas " + p.elr()
+                            + " have every committed record: wait for one of them to come back");
         }
         if (one.unclean().isEmpty()) {
-            return refuse(ErrorReason.ERROR_REASON_INVALID_REQUEST, draft, one, "an unclean election names nobody");
+            return refuse(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    draft,
+                    one,
+                    "the unclean leader election names no candidate");
         }
         var choice = one.unclean().get();
         if (choice.partitionEpoch() != p.partitionEpoch()) {
@@ -111,7 +121,8 @@ final class ElectionCommands {
                     ErrorReason.ERROR_REASON_INVALID_UPDATE_VERSION,
                     draft,
                     one,
-                    "partition epoch " + choice.partitionEpoch() + " is not the current one, " + p.partitionEpoch());
+                    "partition epoch " + choice.partitionEpoch() + " is not the current one, which is "
+                            + p.partitionEpoch());
         }
         int node = choice.candidate().nodeId();
         var broker = draft.image().broker(node);
@@ -125,7 +136,8 @@ final class ElectionCommands {
                     ErrorReason.ERROR_REASON_ELIGIBLE_LEADERS_NOT_AVAILABLE,
                     draft,
                     one,
-                    "node " + node + " under broker epoch " + choice.candidate().brokerEpoch() + " cannot lead it");
+                    "node " + node + " with node epoch " + choice.candidate().brokerEpoch()
+                            + " cannot become the leader");
         }
         var badReports = badReports(draft, one, p, choice);
         if (badReports.isPresent()) {
@@ -178,8 +190,8 @@ final class ElectionCommands {
                         ErrorReason.ERROR_REASON_ELIGIBLE_LEADERS_NOT_AVAILABLE,
                         draft,
                         one,
-                        "of node " + node
-                                + ", which was among the last to hold everything, there is no current report");
+                        "node " + node
+                                + " was among the last to have every committed record, and it has not reported its current log");
             }
         }
         var chosen = byNode.get(choice.candidate().nodeId());
@@ -188,8 +200,8 @@ final class ElectionCommands {
                     ErrorReason.ERROR_REASON_ELIGIBLE_LEADERS_NOT_AVAILABLE,
                     draft,
                     one,
-                    "node " + choice.candidate().nodeId() + " has no record, and of nodes " + p.replicas()
-                            + " not all have said what they have");
+                    "node " + choice.candidate().nodeId() + " has no records, and not all of nodes " + p.replicas()
+                            + " have reported their logs");
         }
         boolean best = chosen != null
                 && choice.reports().stream().noneMatch(r -> r.report().hasMoreThan(chosen.report()));
@@ -199,7 +211,8 @@ final class ElectionCommands {
                         ErrorReason.ERROR_REASON_INVALID_REQUEST,
                         draft,
                         one,
-                        "node " + choice.candidate().nodeId() + " does not have most: " + choice.reports());
+                        "node " + choice.candidate().nodeId() + " does not have the most complete log: "
+                                + choice.reports());
     }
 
     private static boolean allHeard(Draft draft, PartitionImage p, Map<Integer, NodeReport> byNode) {

@@ -26,7 +26,7 @@ import java.util.Optional;
  */
 public final class FeatureLevels {
 
-    private static final String UPGRADE = "when every node runs the new release: varve cluster upgrade";
+    private static final String UPGRADE = "when every node runs the new release, run varve cluster upgrade";
 
     private FeatureLevels() {}
 
@@ -83,7 +83,8 @@ public final class FeatureLevels {
     private static Optional<MetadataError> below(MetadataImage image, int needed) {
         return image.featureLevel() < needed
                 ? refuse(
-                        "the cluster is at feature level " + image.featureLevel() + ", this needs level " + needed,
+                        "the cluster is at feature level " + image.featureLevel() + ", but this operation needs level "
+                                + needed,
                         UPGRADE)
                 : Optional.empty();
     }
@@ -91,16 +92,18 @@ public final class FeatureLevels {
     private static Optional<MetadataError> refusal(MetadataImage image, int level) {
         if (level <= image.featureLevel()) {
             return refuse(
-                    "the cluster is at feature level " + image.featureLevel() + " already, and cannot go to " + level,
-                    "levels only rise");
+                    "the cluster is already at feature level " + image.featureLevel() + " and cannot change to level "
+                            + level,
+                    "choose a higher level; a feature level cannot be lowered");
         }
         if (image.brokers().isEmpty()) {
-            return refuse("no node has registered, so nobody knows what they understand", "start them first");
+            return refuse(
+                    "no node has registered, so the supported feature levels are unknown", "start the nodes first");
         }
         for (var broker : image.brokers().values()) {
             if (broker.features().max() < level) {
                 return refuse(
-                        "node " + broker.id() + " understands feature levels up to "
+                        "node " + broker.id() + " supports feature levels up to "
                                 + broker.features().max() + ", not " + level,
                         "upgrade it first, or remove it: varve broker remove " + broker.id());
             }

@@ -82,8 +82,8 @@ public final class Generations {
         if (body instanceof RegisterBroker node && of(node.previousBrokerEpoch()) > of(image.index())) {
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_NOT_CONTROLLER,
-                    "node " + node.nodeId() + " had broker epoch " + node.previousBrokerEpoch()
-                            + " in a recovered quorum, which has replaced this one at entry " + image.index(),
+                    "node " + node.nodeId() + " had node epoch " + node.previousBrokerEpoch()
+                            + " in a recovered quorum, which replaced this quorum at entry " + image.index(),
                     "start the voters of the recovered quorum"));
         }
         if (body instanceof CreatePartitions && of(image.index()) > 0 && epochBase(image) == 0) {
@@ -91,7 +91,7 @@ public final class Generations {
                     ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
                     "after a recovery of the quorum, adding partitions needs feature level " + FeatureRange.KAFKA_TOPICS
                             + ", and the cluster is at level " + image.featureLevel(),
-                    "when every node runs the new release: varve cluster upgrade"));
+                    "when every node runs the new release, run varve cluster upgrade"));
         }
         return Optional.empty();
     }

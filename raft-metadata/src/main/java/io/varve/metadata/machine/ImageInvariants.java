@@ -77,23 +77,23 @@ public final class ImageInvariants {
         String problem = null;
         var replicas = p.replicas();
         if (!distinct(replicas) || replicas.isEmpty()) {
-            problem = "replicas are not distinct, or none";
+            problem = "the replica list is empty or has duplicates";
         } else if (hasOutdatedNotice(topic, p)) {
-            problem = "the data-loss notice is not that of the last unclean election";
+            problem = "the data-loss notice does not belong to the last unclean leader election";
         } else if (p.assignment().directories().size() != replicas.size()) {
-            problem = "one directory for each replica is missing";
+            problem = "the number of directories differs from the number of replicas";
         } else if (!distinct(p.isr()) || !distinct(p.elr()) || overlap(p.isr(), p.elr())) {
-            problem = "isr and elr overlap";
+            problem = "the ISR and the ELR overlap";
         } else if (!replicas.containsAll(p.isr()) || !replicas.containsAll(p.elr())) {
-            problem = "isr or elr has a node that holds no replica";
+            problem = "the ISR or the ELR has a node that hosts no replica";
         } else if (p.hasLeader() && !p.isr().contains(p.leader())) {
-            problem = "the leader is not in the isr";
+            problem = "the leader is not in the ISR";
         } else if (p.isr().size() >= p.effectiveMinIsr() && !p.elr().isEmpty()) {
-            problem = "there is an elr although the isr is large enough";
+            problem = "the ELR is not empty although the ISR is large enough";
         } else if (anyFenced(image, p.isr())) {
-            problem = "the isr has a fenced node";
+            problem = "the ISR has a fenced node";
         } else if (p.leaderEpoch() < 1 || p.partitionEpoch() < 0 || p.minIsr() < 1) {
-            problem = "an epoch or the minimum is too small";
+            problem = "an epoch or the minimum ISR is too small";
         }
         return Optional.ofNullable(problem)
                 .map(what -> "partition " + topic.name() + "-" + p.partition() + ": " + what + ": " + p);
@@ -117,12 +117,12 @@ public final class ImageInvariants {
     private static Optional<String> intruder(Draft draft, PartitionRecord r, PartitionImage was, PartitionImage now) {
         for (int node : now.elr()) {
             if (!was.isr().contains(node) && !was.elr().contains(node)) {
-                return Optional.of("node " + node + " came into the elr from nowhere: " + was + " to " + now);
+                return Optional.of("node " + node + " entered the ELR without being eligible: " + was + " to " + now);
             }
         }
         for (int node : now.isr()) {
             if (!was.isr().contains(node) && !was.elr().contains(node) && !draft.admits(r.topicId(), now.partition())) {
-                return Optional.of("node " + node + " came into the isr from nowhere: " + was + " to " + now);
+                return Optional.of("node " + node + " entered the ISR without being admitted: " + was + " to " + now);
             }
         }
         return Optional.empty();
@@ -135,15 +135,15 @@ public final class ImageInvariants {
                 && (now.leader() == was.leader() || now.leaderEpoch() > was.leaderEpoch());
         return rose
                 ? Optional.empty()
-                : Optional.of("partition " + r.topicId() + "-" + now.partition() + ": epochs did not rise from " + was
-                        + " to " + now);
+                : Optional.of("partition " + r.topicId() + "-" + now.partition() + ": the epochs did not increase from "
+                        + was + " to " + now);
     }
 
     private static Optional<String> fencedInSync(MetadataImage image, BrokerImage broker) {
         for (var topic : image.topics().all()) {
             for (var p : topic.partitions()) {
                 if (p.isr().contains(broker.id())) {
-                    return Optional.of("node " + broker.id() + " is fenced but in the isr of " + topic.name() + "-"
+                    return Optional.of("node " + broker.id() + " is fenced but is in the ISR of " + topic.name() + "-"
                             + p.partition());
                 }
             }

@@ -67,7 +67,8 @@ public final class MetadataMachine {
                     context,
                     new Rejected(MetadataError.of(
                             ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR,
-                            "entry " + context.index() + " of the metadata log is no command: " + malformed.why())));
+                            "entry " + context.index() + " of the metadata log is not a valid command: "
+                                    + malformed.why())));
         }
         return apply(image, context, ((Decoded.Understood) decoded).command());
     }
@@ -120,8 +121,8 @@ public final class MetadataMachine {
         }
         return Optional.of(MetadataError.of(
                 ErrorReason.ERROR_REASON_NOT_CONTROLLER,
-                "controller epoch " + command.controllerEpoch() + " is not the current one, " + context.term(),
-                "ask the active controller"));
+                "controller epoch " + command.controllerEpoch() + " is not the current one, which is " + context.term(),
+                "send the request to the active controller"));
     }
 
     private static CommandResult execute(Draft draft, CommandBody body, long nowMillis) {
@@ -184,8 +185,8 @@ public final class MetadataMachine {
                     context,
                     new Rejected(MetadataError.of(
                             ErrorReason.ERROR_REASON_INVALID_UPDATE_VERSION,
-                            "the image before entry " + context.index() + " is that of " + image.index() + ", not of "
-                                    + noOp.imageIndex())));
+                            "the image before entry " + context.index() + " is at index " + image.index()
+                                    + ", not at index " + noOp.imageIndex())));
         }
         int here = crc.of(image);
         return here == noOp.imageCrc()
@@ -194,7 +195,7 @@ public final class MetadataMachine {
                         image,
                         context,
                         String.format(
-                                "the metadata image at index %d has CRC %08x, the leader's has %08x",
+                                "the metadata image at index %d has CRC %08x, but the leader's has %08x",
                                 image.index(), here, noOp.imageCrc()));
     }
 

@@ -83,7 +83,7 @@ final class MoveCommands {
                     topic,
                     p,
                     ErrorReason.ERROR_REASON_NO_REASSIGNMENT_IN_PROGRESS,
-                    "its replicas, " + p.replicas() + ", are not moving");
+                    "no reassignment is in progress; its replicas are " + p.replicas());
         }
         var next = assignment(draft, p, p.move().get().from(), Optional.empty());
         var lost = lost(p, next, p.minIsr());
@@ -112,7 +112,7 @@ final class MoveCommands {
 
     private static Optional<String> problem(Draft draft, PartitionImage p, List<Integer> wanted) {
         if (new HashSet<>(wanted).size() != wanted.size()) {
-            return Optional.of("a node twice among " + wanted);
+            return Optional.of("the replica list " + wanted + " contains a node twice");
         }
         for (int node : wanted) {
             if (draft.image().broker(node).isEmpty()) {
@@ -120,7 +120,7 @@ final class MoveCommands {
             }
         }
         return p.move().isEmpty() && wanted.equals(p.replicas())
-                ? Optional.of("its replicas are " + wanted + " already")
+                ? Optional.of("its replicas are already " + wanted)
                 : Optional.empty();
     }
 
@@ -173,8 +173,8 @@ final class MoveCommands {
                         && enough == p.effectiveMinIsr())) {
             return Optional.empty();
         }
-        return Optional.of("of nodes " + staying + " only " + among(p.isr(), staying) + " are in sync, and " + enough
-                + " are needed; in sync are " + p.isr());
+        return Optional.of("of the remaining nodes " + staying + ", only " + among(p.isr(), staying)
+                + " are in sync, but " + enough + " are needed; the ISR is " + p.isr());
     }
 
     private static int fewest(Assignment a, int minIsr) {

@@ -81,17 +81,17 @@ final class PartitionCommands {
         if (leaderEpoch < p.leaderEpoch()) {
             return refuse(
                     ErrorReason.ERROR_REASON_FENCED_LEADER_EPOCH,
-                    "leader epoch " + leaderEpoch + " is over, it is " + p.leaderEpoch());
+                    "leader epoch " + leaderEpoch + " is stale; the current one is " + p.leaderEpoch());
         }
         if (by.nodeId() != p.leader()) {
             return refuse(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "node " + by.nodeId() + " does not lead, node " + p.leader() + " does (0 for none)");
+                    "node " + by.nodeId() + " is not the leader; the leader is node " + p.leader() + " (0 means none)");
         }
         if (partitionEpoch < p.partitionEpoch()) {
             return refuse(
                     ErrorReason.ERROR_REASON_INVALID_UPDATE_VERSION,
-                    "partition epoch " + partitionEpoch + " is over, it is " + p.partitionEpoch());
+                    "partition epoch " + partitionEpoch + " is stale; the current one is " + p.partitionEpoch());
         }
         return Optional.empty();
     }
@@ -101,13 +101,13 @@ final class PartitionCommands {
         if (new HashSet<>(nodes).size() != nodes.size() || !p.replicas().containsAll(nodes)) {
             return refuse(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "the new isr " + nodes + " is not a subset of the replicas " + p.replicas());
+                    "the new ISR " + nodes + " is not a subset of the replicas " + p.replicas());
         }
         return nodes.contains(p.leader())
                 ? Optional.empty()
                 : refuse(
                         ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                        "the new isr " + nodes + " does not contain the leader, " + p.leader());
+                        "the new ISR " + nodes + " does not contain the leader, node " + p.leader());
     }
 
     private static Optional<MetadataError> ineligible(Draft draft, PartitionToAlter proposal) {
@@ -118,11 +118,11 @@ final class PartitionCommands {
             if (!current || !mayBeInSync(draft, proposal, broker.get())) {
                 return refuse(
                         ErrorReason.ERROR_REASON_INELIGIBLE_REPLICA,
-                        "node " + member.nodeId() + " under broker epoch " + member.brokerEpoch()
-                                + " may not be in sync: "
-                                + broker.map(b -> "its epoch is " + b.epoch()
+                        "node " + member.nodeId() + " with node epoch " + member.brokerEpoch()
+                                + " is not eligible for the ISR: "
+                                + broker.map(b -> "its node epoch is " + b.epoch()
                                                 + (b.eligible() ? "" : ", it is fenced")
-                                                + (b.isDamaged(replica) ? ", its copy is damaged" : ""))
+                                                + (b.isDamaged(replica) ? ", its replica is damaged" : ""))
                                         .orElse("it is not registered"));
             }
         }

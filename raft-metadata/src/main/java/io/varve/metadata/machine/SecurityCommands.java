@@ -68,7 +68,9 @@ public final class SecurityCommands {
     static CommandResult execute(Draft draft, String principal, OfSecurity body) {
         if (principal.isEmpty()) {
             return refused(
-                    ErrorReason.ERROR_REASON_INVALID_REQUEST, "nobody says who wants to change users or rules", "");
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    "the request to change users or ACLs has no principal",
+                    "");
         }
         if (body instanceof SetAccessMode c) {
             return setMode(draft, principal, c);
@@ -86,11 +88,14 @@ public final class SecurityCommands {
 
     private static CommandResult setMode(Draft draft, String principal, SetAccessMode c) {
         if (!draft.image().security().isSuper(principal)) {
-            return onlyForSuperUsers(principal, "change the mode");
+            return onlyForSuperUsers(principal, "change the security mode");
         }
         var security = draft.image().security();
         if (c.secret().isEmpty()) {
-            return refused(ErrorReason.ERROR_REASON_INVALID_REQUEST, "a mode without a secret", "");
+            return refused(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    "the request to change the security mode has no secret",
+                    "");
         }
         if (!security.isDecided()) {
             draft.emit(new AccessModeRecord(c.mode(), c.secret()));
@@ -107,9 +112,9 @@ public final class SecurityCommands {
         if (!isPrincipal(c.principal()) || after.produce() < 0 || after.consume() < 0) {
             return refused(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "a quota of " + after.produce() + " and " + after.consume() + " bytes a second for \""
-                            + c.principal() + "\"",
-                    "quotas are for User:NAME or User:*, and above 0, or 0 for none");
+                    "a produce quota of " + after.produce() + " and a consume quota of " + after.consume()
+                            + " bytes per second for \"" + c.principal() + "\" are not valid",
+                    "use the principal User:NAME or User:*, and a rate above 0, or 0 for no quota");
         }
         if (after.equals(before)) {
             return new Done();
@@ -129,8 +134,8 @@ public final class SecurityCommands {
         if (!c.serial().matches("0|[1-9a-f][0-9a-f]{0,39}")) {
             return refused(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "\"" + c.serial() + "\" is no serial number of a certificate",
-                    "up to 40 digits 0-9 and a-f, without leading zeros");
+                    "\"" + c.serial() + "\" is not a certificate serial number",
+                    "use up to 40 hexadecimal digits (0-9 and a-f) without leading zeros");
         }
         if (security.revoked().contains(c.serial())) {
             return new Done();
@@ -139,7 +144,7 @@ public final class SecurityCommands {
             return refused(
                     ErrorReason.ERROR_REASON_POLICY_VIOLATION,
                     "there would be more than " + MOST_RULES + " revoked certificates",
-                    "change over to a new authority");
+                    "replace the CA instead");
         }
         draft.emit(new RevocationRecord(c.serial()));
         return new Done();
@@ -155,8 +160,8 @@ public final class SecurityCommands {
         if (c.mustBeNew() && before.isPresent()) {
             return refused(
                     ErrorReason.ERROR_REASON_DUPLICATE_RESOURCE,
-                    "there is a user " + c.name() + " already",
-                    "varve user password " + c.name() + " gives them another password");
+                    "user " + c.name() + " already exists",
+                    "to change the password, run varve user password " + c.name());
         }
         if (c.mustExist() && before.isEmpty()) {
             return nobody(c.name());
@@ -164,7 +169,7 @@ public final class SecurityCommands {
         boolean wasSuper = before.filter(UserImage::isSuper).isPresent();
         boolean isSuper = c.isSuper().orElse(wasSuper);
         if ((wasSuper || isSuper) && !security.isSuper(principal)) {
-            return onlyForSuperUsers(principal, "make or change a super user");
+            return onlyForSuperUsers(principal, "create or change a super user");
         }
         if (before.isEmpty() && security.users().size() >= MOST_USERS) {
             return tooMany("users", MOST_USERS);
@@ -214,7 +219,7 @@ public final class SecurityCommands {
         var before = draft.image().security().rules();
         var after = before.minusAll(c.removed()).plusAll(c.added());
         if (after.size() > MOST_RULES && after.size() > before.size()) {
-            return tooMany("rules", MOST_RULES);
+            return tooMany("ACLs", MOST_RULES);
         }
         before.stream().filter(r -> !after.contains(r)).forEach(r -> draft.emit(new RuleRemovedRecord(r)));
         after.stream().filter(r -> !before.contains(r)).forEach(r -> draft.emit(new RuleRecord(r)));
@@ -240,9 +245,9 @@ public final class SecurityCommands {
                 ? Optional.empty()
                 : bad(
                         ErrorReason.ERROR_REASON_UNACCEPTABLE_CREDENTIAL,
-                        "\"" + name + "\" cannot be the name of a user",
-                        "1 to " + LONGEST_NAME
-                                + " characters, without spaces at its ends; *, ANONYMOUS and OWNER have their meaning");
+                        "\"" + name + "\" is not a valid user name",
+                        "use 1 to " + LONGEST_NAME
+                                + " characters without leading or trailing spaces; *, ANONYMOUS and OWNER are reserved");
     }
 
     private static Optional<MetadataError> bad(Verifier v) {
@@ -250,8 +255,8 @@ public final class SecurityCommands {
         if (v.iterations() < LEAST_ITERATIONS || v.iterations() > MOST_ITERATIONS) {
             return bad(
                     ErrorReason.ERROR_REASON_UNACCEPTABLE_CREDENTIAL,
-                    "a password hashed " + v.iterations() + " times",
-                    LEAST_ITERATIONS + " to " + MOST_ITERATIONS + " are possible");
+                    "the password was hashed with " + v.iterations() + " iterations, which is out of range",
+                    "use " + LEAST_ITERATIONS + " to " + MOST_ITERATIONS + " iterations");
         }
         if (v.salt().length() < LEAST_SALT_BYTES
                 || v.salt().length() > MOST_SALT_BYTES
@@ -259,8 +264,10 @@ public final class SecurityCommands {
                 || v.serverKey().length() != keyLength) {
             return bad(
                     ErrorReason.ERROR_REASON_UNACCEPTABLE_CREDENTIAL,
-                    "salt or keys are not those of " + v.mechanism().word(),
-                    LEAST_SALT_BYTES + " to " + MOST_SALT_BYTES + " bytes of salt, " + keyLength + " of each key");
+                    "the salt or the keys have the wrong length for "
+                            + v.mechanism().word(),
+                    "use " + LEAST_SALT_BYTES + " to " + MOST_SALT_BYTES + " bytes for the salt and " + keyLength
+                            + " bytes for each key");
         }
         return Optional.empty();
     }
@@ -277,8 +284,8 @@ public final class SecurityCommands {
                 ? Optional.empty()
                 : bad(
                         ErrorReason.ERROR_REASON_UNACCEPTABLE_CREDENTIAL,
-                        "\"" + c.name() + "\" cannot be the name of a user who has a password",
-                        "logins carry names of ASCII only, without a colon");
+                        "\"" + c.name() + "\" is not a valid name for a user with a password",
+                        "use only printable ASCII characters and no colon");
     }
 
     /** Why there can be no such ACL (S2); empty if there can. */
@@ -286,8 +293,9 @@ public final class SecurityCommands {
         if (!isPrincipal(rule.principal()) || !HOST.matcher(rule.host()).matches()) {
             return bad(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "a rule for \"" + rule.principal() + "\" from \"" + rule.host() + "\"",
-                    "rules are for User:NAME or User:*, from * or one address in numbers, not a name or a range");
+                    "an ACL for principal \"" + rule.principal() + "\" and host \"" + rule.host() + "\" is not valid",
+                    "use the principal User:NAME or User:*, and as the host * or one address in numeric form, not a host name"
+                            + " or a range");
         }
         boolean isKnown = rule.resource() != Resource.RESOURCE_UNSPECIFIED
                 && rule.resource() != Resource.UNRECOGNIZED
@@ -296,14 +304,14 @@ public final class SecurityCommands {
         if (!isKnown || rule.name().isEmpty() || rule.name().length() > LONGEST_NAME) {
             return bad(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "a rule for \"" + rule.name() + "\" without a kind of thing, an operation or a name",
-                    "names have 1 to " + LONGEST_NAME + " characters");
+                    "the ACL for \"" + rule.name() + "\" lacks a resource type, an operation or a valid resource name",
+                    "give all three, with a name of 1 to " + LONGEST_NAME + " characters");
         }
         if (rule.isPrefix() && rule.name().equals(AccessRule.ANY)) {
             return bad(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "a rule for everything that begins with * matches nothing",
-                    "* alone is for everything");
+                    "a prefixed ACL with the prefix * matches nothing",
+                    "use the literal name * to match every resource");
         }
         return Optional.empty();
     }
@@ -314,21 +322,23 @@ public final class SecurityCommands {
 
     private static CommandResult nobody(String name) {
         return refused(
-                ErrorReason.ERROR_REASON_RESOURCE_NOT_FOUND, "there is no user " + name, "varve user list shows them");
+                ErrorReason.ERROR_REASON_RESOURCE_NOT_FOUND,
+                "user " + name + " does not exist",
+                "list the users with varve user list");
     }
 
     private static CommandResult onlyForSuperUsers(String principal, String what) {
         return refused(
                 ErrorReason.ERROR_REASON_CLUSTER_AUTHORIZATION_FAILED,
-                principal + " may not " + what + ": that is for super users",
-                "or for whoever can read the data directory of a node: add --owner DIRECTORY");
+                principal + " may not " + what + ": only super users may",
+                "authenticate as a super user or, if you can read a node's storage directory, add --owner DIRECTORY");
     }
 
     private static CommandResult tooMany(String what, int most) {
         return refused(
                 ErrorReason.ERROR_REASON_POLICY_VIOLATION,
                 "there would be more than " + most + " " + what,
-                "delete some, or use prefixes and groups of names");
+                "delete some, or cover several resources with one prefixed ACL");
     }
 
     private static CommandResult refused(ErrorReason reason, String message, String hint) {

@@ -173,7 +173,8 @@ final class TopicCommands {
             return new Rejected(MetadataError.of(
                     ErrorReason.ERROR_REASON_INVALID_PARTITIONS,
                     "topic " + topic.name() + " has " + now + " partitions and cannot have " + c.totalPartitions(),
-                    "ask for " + (now + 1) + " to " + TopicLimits.MAX_PARTITIONS + "; partitions are only ever added"));
+                    "ask for " + (now + 1) + " to " + TopicLimits.MAX_PARTITIONS
+                            + "; the number of partitions can only be increased"));
         }
         var assignments = NewPartitions.assignments(
                 draft.image(), c.placement(), now, c.totalPartitions() - now, topic.replicationFactor());

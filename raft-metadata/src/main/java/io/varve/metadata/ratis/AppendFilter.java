@@ -116,12 +116,12 @@ final class AppendFilter implements ServerInterceptor {
                     RaftPeerId.valueOf(append.getServerRequest().getRequestorId()));
             onContradiction.accept(new RaftStartException(
                     Kind.FOREIGN,
-                    "the metadata quorum, led by node %d, has lost decisions that this node has, from entry %d of its log on: other voters were set back to older copies of their disks"
+                    "the metadata quorum, led by node %d, has lost committed entries that this node has, starting at entry %d of the metadata log: other voters were restored from older copies of their disks"
                             .formatted(leader, theirs.getIndex()),
-                    "stop all nodes and bring the newest disks of the others back; or, if no other voter says this, give"
-                            + " up what only this node has: put its directories aside, and format empty ones with"
-                            + " --initial-voters none. Never do that on two nodes: if two say this, keep both, and bring"
-                            + " back or give up the disk of node " + leader));
+                    "stop all nodes and restore the newest disks of the other voters; or, if no other voter"
+                            + " reports this error, discard the entries that only this node has: move its directories"
+                            + " aside and format empty ones with --initial-voters none. Never do that on two nodes: if two"
+                            + " report this error, keep both, and restore or discard the disk of node " + leader));
         }
     }
 }

@@ -34,7 +34,7 @@ final class AppliedMark {
                     .map(values -> Long.parseLong(values.getOrDefault(INDEX, "")))
                     .orElse(NONE);
         } catch (RaftStartException | NumberFormatException e) {
-            LOG.warn("{} says nothing: {}", group.resolve(NAME), e.getMessage());
+            LOG.warn("{} cannot be read and is ignored: {}", group.resolve(NAME), e.getMessage());
             return NONE;
         }
     }

@@ -79,9 +79,9 @@ final class Listeners {
             if (cause instanceof RaftStartException told && told.kind() == RaftStartException.Kind.NO_VOTE) {
                 LOG.info("{}: {}", told.getMessage(), told.hint()); // somebody wanted that
             } else if (cause instanceof RaftStartException told) {
-                LOG.error("this voter of the metadata quorum stops: {}", told.getMessage());
+                LOG.error("this voter of the metadata quorum is stopping: {}", told.getMessage());
             } else {
-                LOG.error("this voter of the metadata quorum is dead", cause);
+                LOG.error("this voter of the metadata quorum has failed", cause);
             }
             tell(l -> l.onFatal(cause));
             deathCause = cause;

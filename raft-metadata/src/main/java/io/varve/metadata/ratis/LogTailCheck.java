@@ -49,7 +49,7 @@ final class LogTailCheck {
         long snapshotIndex = snapshot.map(LogTailCheck::indexOf).orElse(NONE);
         var segments = withoutPurged(LogSegmentFile.in(directory.current()), snapshotIndex);
         if (segments.isEmpty() && snapshotIndex == NONE && !directory.firstStart()) {
-            throw damaged(directory.current() + " holds no log, and there is no good snapshot");
+            throw damaged(directory.current() + " contains no log and no valid snapshot");
         }
         long applied = applied();
         long next = NONE;
@@ -59,20 +59,20 @@ final class LogTailCheck {
                 throw damaged(segment.file() + ": entries " + next + " to " + (segment.first() - 1) + " are missing");
             }
             if (next == NONE && segment.first() > snapshotIndex + 1) {
-                throw damaged("the log begins at entry " + segment.first() + ", the newest good snapshot ends at "
-                        + snapshotIndex);
+                throw damaged("the log begins at entry " + segment.first()
+                        + ", but the newest valid snapshot ends at entry " + snapshotIndex);
             }
             next = check(segment, i == segments.size() - 1, applied);
         }
         long end = Math.max(next, snapshotIndex + 1);
         for (var file : bad) {
             if (indexOf(file) >= end && Files.exists(md5(file))) {
-                throw damaged(file + " is damaged, and neither the log nor another snapshot has what it had");
+                throw damaged(file + " is damaged, and neither the log nor another snapshot covers its entries");
             }
         }
         if (end <= applied) {
             throw damaged(directory.current() + " ends before entry " + end + ", but entries up to " + applied
-                    + " were there");
+                    + " had been applied");
         }
         for (var file : bad) {
             Files.move(file, file.resolveSibling(file.getFileName() + ".corrupt"));
@@ -128,9 +128,9 @@ final class LogTailCheck {
             throw damaged(what + ", in a part of the log that was complete");
         }
         if (next <= applied || wasFlushed(scan)) {
-            throw damaged(what + ", and it had been flushed: this is no torn end");
+            throw damaged(what + ", and it had been flushed, so this is not a torn write");
         }
-        LOG.warn("{}: cutting the torn end of the log at entry {}; it had never been flushed", what, next);
+        LOG.warn("{}: truncating the torn end of the log at entry {}; it had never been flushed", what, next);
         if (next == segment.first()) {
             segment.delete();
         } else {
@@ -207,7 +207,7 @@ final class LogTailCheck {
     private static boolean isGood(Path snapshot) {
         try {
             if (!Files.exists(md5(snapshot))) {
-                LOG.warn("{} has no checksum file: it was not finished, and is put aside", snapshot);
+                LOG.warn("{} has no checksum file, so it is incomplete and is moved aside", snapshot);
                 return false;
             }
             MD5FileUtil.verifySavedMD5(snapshot.toFile(), MD5FileUtil.computeMd5ForFile(snapshot.toFile()));
@@ -215,7 +215,7 @@ final class LogTailCheck {
             SnapshotCodec.decode(Files.readAllBytes(snapshot));
             return true;
         } catch (IOException e) {
-            LOG.warn("{} is damaged, and is put aside: {}", snapshot, e.getMessage());
+            LOG.warn("{} is damaged and is moved aside: {}", snapshot, e.getMessage());
             return false;
         }
     }

@@ -152,7 +152,7 @@ final class MetaStateMachine extends BaseStateMachine {
         storage.updateLatestSnapshot(
                 new SingleFileSnapshotInfo(new FileInfo(file.toPath(), md5), last.getTerm(), last.getIndex()));
         snapshotImageIndex = image.index();
-        LOG.info("metadata snapshot at entry {}: {} bytes", last.getIndex(), bytes.length);
+        LOG.info("wrote a metadata snapshot at entry {}: {} bytes", last.getIndex(), bytes.length);
         return last.getIndex();
     }
 
@@ -179,7 +179,7 @@ final class MetaStateMachine extends BaseStateMachine {
         try {
             appliedMark.note(getLastAppliedTermIndex().getIndex());
         } catch (IOException e) {
-            LOG.warn("noting how far the metadata log is applied failed: {}", e.toString());
+            LOG.warn("could not store the applied index of the metadata log: {}", e.toString());
         }
     }
 
@@ -217,14 +217,16 @@ final class MetaStateMachine extends BaseStateMachine {
 
     static RaftStartException noVote() {
         return new RaftStartException(
-                Kind.NO_VOTE, "the metadata quorum goes on without this voter", "it follows without a vote");
+                Kind.NO_VOTE,
+                "this node is no longer a voter of the metadata quorum",
+                "it now follows the metadata without a vote");
     }
 
     /** Only told to the operator: nothing of the new term is committed yet. */
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
         boolean self = leader.equals(member.getPeerId());
-        LOG.info("voter {} of the metadata quorum {}", leader, self ? "leads: this one" : "leads");
+        LOG.info("voter {} is the leader of the metadata quorum{}", leader, self ? " (this node)" : "");
     }
 
     /** The leader's own configuration entry, of its own term, has just been applied. */

@@ -134,7 +134,7 @@ public final class RaftDirectory implements Closeable {
             throw new RaftStartException(
                     Kind.NOT_FORMATTED,
                     "the Raft directory " + directory + " is not formatted",
-                    "run: varve node format");
+                    "format it with varve node format");
         }
         if (!present.get().identity().equals(identity)) {
             throw foreign(directory, present.get().identity(), identity);
@@ -144,16 +144,16 @@ public final class RaftDirectory implements Closeable {
         if (Files.exists(directory.resolve(EVER_STARTED)) && !Files.isDirectory(group(directory, identity))) {
             throw new RaftStartException(
                     Kind.DISK_LOST,
-                    "the Raft log of node " + identity.nodeId() + " was in " + directory + " and is gone",
+                    "the Raft log of node " + identity.nodeId() + " is missing from " + directory,
                     "restore it, or format a new directory and let this node join again");
         }
         long free = Files.getFileStore(directory).getUsableSpace();
         if (free < freeSpaceMinBytes) {
             throw new RaftStartException(
                     Kind.DISK_FULL,
-                    "the disk of the Raft directory " + directory + " has " + free + " bytes free, " + freeSpaceMinBytes
-                            + " are needed",
-                    "free space on it");
+                    "the disk of the Raft directory " + directory + " has " + free + " bytes free, but "
+                            + freeSpaceMinBytes + " are needed",
+                    "free up space on that disk");
         }
         var lock = lock(directory);
         try {
@@ -177,9 +177,8 @@ public final class RaftDirectory implements Closeable {
                 if (id.isPresent() && !id.get().equals(identity.clusterId())) {
                     throw new RaftStartException(
                             Kind.FOREIGN,
-                            "the Raft directory " + directory + " holds the log of cluster "
-                                    + Uuids.toText(id.get()) + ", this is cluster "
-                                    + Uuids.toText(identity.clusterId()),
+                            "the Raft directory " + directory + " contains the log of cluster " + Uuids.toText(id.get())
+                                    + ", but this is cluster " + Uuids.toText(identity.clusterId()),
                             "use another raft.directory");
                 }
             }
@@ -434,11 +433,11 @@ public final class RaftDirectory implements Closeable {
 
     static RaftStartException foreign(Path directory, RaftIdentity present, RaftIdentity expected) {
         var what = !present.clusterId().equals(expected.clusterId())
-                ? "cluster " + Uuids.toText(present.clusterId()) + ", this is cluster "
+                ? "cluster " + Uuids.toText(present.clusterId()) + ", but this is cluster "
                         + Uuids.toText(expected.clusterId())
                 : present.nodeId() != expected.nodeId()
-                        ? "node " + present.nodeId() + ", this is node " + expected.nodeId()
-                        : "data directory " + Uuids.toText(present.directoryId()) + ", this is "
+                        ? "node " + present.nodeId() + ", but this is node " + expected.nodeId()
+                        : "storage directory " + Uuids.toText(present.directoryId()) + ", but this is "
                                 + Uuids.toText(expected.directoryId());
         return new RaftStartException(
                 Kind.FOREIGN,

@@ -59,7 +59,7 @@ final class RaftNegotiator implements ProtocolNegotiator {
         try {
             return GrpcSslContexts.configure(builder, SslProvider.JDK).build();
         } catch (SSLException e) {
-            throw new IllegalStateException("this Java cannot do TLS", e);
+            throw new IllegalStateException("this JVM does not support TLS", e);
         }
     }
 

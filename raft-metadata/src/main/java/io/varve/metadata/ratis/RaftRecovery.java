@@ -92,7 +92,7 @@ public final class RaftRecovery implements Closeable {
             throw new RaftStartException(
                     Kind.DISK_LOST,
                     "node " + format.identity().nodeId() + " has no metadata to recover from: " + directory
-                            + (format.votes() ? " holds no log" : " does not belong to a voter"),
+                            + (format.votes() ? " contains no log" : " does not belong to a voter"),
                     "run this command on a voter that still has its disk");
         }
         RaftDirectory opened = RaftDirectory.underLock(directory, format, lock);

@@ -34,7 +34,7 @@ public final class RaftVote {
         try (var lock = RaftDirectory.lock(directory)) {
             var present = present(directory, identity);
             if (present.votes()) {
-                throw new IllegalStateException("node " + identity.nodeId() + " has a vote in " + directory);
+                throw new IllegalStateException("node " + identity.nodeId() + " is already a voter in " + directory);
             }
             clear(RaftDirectory.group(directory, identity));
             for (var name : LEFT_OVER) {
@@ -59,7 +59,7 @@ public final class RaftVote {
                 .orElseThrow(() -> new RaftStartException(
                         Kind.NOT_FORMATTED,
                         "the Raft directory " + directory + " is not formatted",
-                        "run: varve node format"));
+                        "format it with varve node format"));
         if (!present.identity().equals(identity)) {
             throw RaftDirectory.foreign(directory, present.identity(), identity);
         }

@@ -103,8 +103,8 @@ public final class RatisQuorum implements MetadataQuorum {
         if (bytes.length > MetadataCommand.MAX_BYTES) {
             return CompletableFuture.failedFuture(MetadataRejection.notApplied(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "a metadata command of " + bytes.length + " bytes is above the limit, " + MetadataCommand.MAX_BYTES
-                            + ": ask for less at once"));
+                    "a metadata command of " + bytes.length + " bytes is above the limit of "
+                            + MetadataCommand.MAX_BYTES + ": split the request into smaller ones"));
         }
         return submit(bytes);
     }
@@ -152,7 +152,7 @@ public final class RatisQuorum implements MetadataQuorum {
             return message.reply();
         }
         throw new CompletionException(MetadataRejection.indeterminate(
-                ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR, "a reply of an unknown kind: " + reply));
+                ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR, "a reply has an unknown type: " + reply));
     }
 
     @Override
@@ -246,8 +246,8 @@ public final class RatisQuorum implements MetadataQuorum {
     public void endAsSetBack() {
         listeners.fatal(new RaftStartException(
                 Kind.SET_BACK,
-                "other voters know that this one runs on an older copy of its disk",
-                "it begins again from what the other voters have"));
+                "other voters report that this voter was restored from an older copy of its disk",
+                "the voter rebuilds its metadata log from the other voters"));
     }
 
     /** Ends this voter: others know that the quorum goes on without it. */
@@ -320,7 +320,7 @@ public final class RatisQuorum implements MetadataQuorum {
                 }
             }
         } catch (IOException e) {
-            LOG.warn("handing over the metadata quorum failed", e);
+            LOG.warn("could not transfer the leadership of the metadata quorum", e);
         }
     }
 
@@ -329,7 +329,7 @@ public final class RatisQuorum implements MetadataQuorum {
             return !(future.get(millis, TimeUnit.MILLISECONDS) instanceof RaftClientReply reply) || reply.isSuccess();
         } catch (ExecutionException | TimeoutException e) {
             if (!(e.getCause() instanceof RejectedExecutionException)) { // a voter that lost its vote is closed already
-                LOG.warn("while closing the metadata quorum: {}", e.toString());
+                LOG.warn("an error occurred while closing the metadata quorum: {}", e.toString());
             }
             return false;
         } catch (InterruptedException e) {
@@ -353,7 +353,8 @@ public final class RatisQuorum implements MetadataQuorum {
         @Override
         public void died() {
             boolean votes = !voters().isKnown() || voters().contains(name()) || !directory.isEstablished();
-            listeners.fatal(votes ? new IllegalStateException("the Raft division is dead") : MetaStateMachine.noVote());
+            listeners.fatal(
+                    votes ? new IllegalStateException("the Raft division has stopped") : MetaStateMachine.noVote());
         }
 
         @Override
@@ -391,9 +392,9 @@ public final class RatisQuorum implements MetadataQuorum {
         public void stuck() {
             var why = new RaftStartException(
                     Kind.SET_BACK,
-                    "this voter hears of entry %d of the metadata log from its leader and does not get beyond %d"
+                    "the leader has committed entry %d of the metadata log, but this voter is stuck at entry %d"
                             .formatted(filter.leaderCommit(), position()),
-                    "it begins again from what the other voters have");
+                    "the voter rebuilds its metadata log from the other voters");
             try {
                 directory.wantRebuild();
                 listeners.fatal(why);
@@ -410,7 +411,7 @@ public final class RatisQuorum implements MetadataQuorum {
         @Override
         public void takeSnapshot() {
             var unused = snapshot().exceptionally(e -> {
-                LOG.warn("a snapshot of the metadata failed: {}", e.toString());
+                LOG.warn("could not write a metadata snapshot: {}", e.toString());
                 return null;
             });
         }

@@ -146,7 +146,7 @@ final class RatisStart {
             return task.get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while the metadata quorum started");
+            throw new InterruptedIOException("interrupted while the metadata quorum was starting");
         }
     }
 
@@ -182,11 +182,14 @@ final class RatisStart {
                         Kind.ADDRESS,
                         "the Raft address " + settings.bindHost() + ":" + settings.bindPort() + " cannot be used: "
                                 + t.getMessage(),
-                        "stop what uses it, or set raft.bind to another address",
+                        "stop the process that uses it, or set raft.bind to another address",
                         failure);
             }
         }
         return new RaftStartException(
-                Kind.OTHER, "the metadata quorum did not start: " + failure, "see the log", failure);
+                Kind.OTHER,
+                "the metadata quorum did not start: " + failure,
+                "see the node's log for the cause",
+                failure);
     }
 }

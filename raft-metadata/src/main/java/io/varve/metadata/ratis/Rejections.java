@@ -29,15 +29,15 @@ final class Rejections {
         } else if (cause instanceof ReconfigurationInProgressException) {
             return MetadataRejection.notApplied(
                     ErrorReason.ERROR_REASON_INVALID_UPDATE_VERSION,
-                    "another change of who votes in the metadata quorum is under way");
+                    "another change of the voters of the metadata quorum is in progress");
         } else if (cause instanceof ReconfigurationTimeoutException) {
             return MetadataRejection.notApplied(
                     ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
-                    "the new voter of the metadata quorum stopped answering before it had caught up");
+                    "the new voter of the metadata quorum stopped responding before it had caught up");
         } else if (cause instanceof SetConfigurationException) {
             return MetadataRejection.notApplied(
                     ErrorReason.ERROR_REASON_INVALID_UPDATE_VERSION,
-                    "who votes in the metadata quorum has changed in the meantime");
+                    "the voters of the metadata quorum have changed in the meantime");
         } else if (cause instanceof NotLeaderException) {
             // Also what pending commands get when leadership is lost; their entries may still be committed.
             return MetadataRejection.indeterminate(
@@ -49,14 +49,14 @@ final class Rejections {
 
     static MetadataRejection tooMany() {
         return MetadataRejection.notApplied(
-                ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED, "too many metadata commands are under way");
+                ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED, "too many metadata commands are in flight");
     }
 
     /** @param leader the node that leads; 0 if none is known */
     static MetadataRejection notLeader(int leader) {
         return MetadataRejection.notApplied(
                 ErrorReason.ERROR_REASON_NOT_CONTROLLER,
-                "this node does not lead the metadata quorum"
-                        + (leader == 0 ? ", and knows nobody who does" : "; node " + leader + " does"));
+                "this node is not the leader of the metadata quorum"
+                        + (leader == 0 ? ", and no leader is known" : "; the leader is node " + leader));
     }
 }

@@ -75,7 +75,7 @@ final class SegmentScan {
                 return;
             }
             if (entry.getIndex() != nextIndex) {
-                damage = "entry " + entry.getIndex() + " stands where " + nextIndex + " must";
+                damage = "found entry " + entry.getIndex() + " where entry " + nextIndex + " was expected";
                 return;
             }
             onEntry.accept(entry);

@@ -83,7 +83,7 @@ final class VoterConnections implements AutoCloseable {
                     ? new Stall(commitIndex, before.checks() + 1, before.limit())
                     : new Stall(commitIndex, 1, FIRST_LIMIT);
             if (stall.checks() >= stall.limit() && accepts(peer.getAddress()) && !timer.isShutdown()) {
-                LOG.debug("voter {} makes no progress, so its connections are replaced", peer.getId());
+                LOG.debug("voter {} is making no progress; reconnecting to it", peer.getId());
                 server.getServerRpc().handleException(peer.getId(), new IOException("no progress"), true);
                 stall = new Stall(commitIndex, 0, Math.min(MAX_LIMIT, 2 * stall.limit()));
             }

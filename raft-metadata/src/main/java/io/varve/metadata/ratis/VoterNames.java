@@ -97,7 +97,7 @@ final class VoterNames extends NameResolverProvider {
                 found = StatusOr.fromValue(addresses());
             } catch (UnknownHostException | RuntimeException e) {
                 found = StatusOr.fromStatus(Status.UNAVAILABLE
-                        .withDescription("no address of " + address)
+                        .withDescription("could not resolve " + address)
                         .withCause(e));
             }
             ResolutionResult result =

@@ -21,7 +21,7 @@ final class VotersOnly implements ServerInterceptor {
         if (VOTERS.equals(call.getMethodDescriptor().getServiceName())) {
             return next.startCall(call, headers);
         }
-        call.close(Status.PERMISSION_DENIED.withDescription("this port is for voters"), new Metadata());
+        call.close(Status.PERMISSION_DENIED.withDescription("only voters may connect to this port"), new Metadata());
         return new ServerCall.Listener<>() {};
     }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The adapter to Apache Ratis: the only package that sees it. */
+/** The metadata quorum, implemented with Apache Ratis. No other package depends on Ratis. */
 @NullMarked
 package io.varve.metadata.ratis;
 

@@ -166,7 +166,7 @@ public final class ControllerLoop implements AutoCloseable {
         return MetadataRejection.notApplied(
                 ErrorReason.ERROR_REASON_NOT_CONTROLLER,
                 "node " + nodeId + " is not the active controller"
-                        + (leader == 0 || leader == nodeId ? ", there is none yet" : ", node " + leader + " is"));
+                        + (leader == 0 || leader == nodeId ? "; there is none yet" : "; node " + leader + " is"));
     }
 
     /** What the core wants of the quorum. */
@@ -256,7 +256,7 @@ public final class ControllerLoop implements AutoCloseable {
             var unused = nodes.dial(broker)
                     .exceptionally(e -> DialResult.SILENT)
                     .thenAccept(result -> loop.post(() -> {
-                        LOG.trace("node {} was dialled: {}", broker.nodeId(), result);
+                        LOG.trace("connection probe of node {}: {}", broker.nodeId(), result);
                         core.onDialed(broker, result, loop.nowNanos());
                     }));
         }
@@ -266,7 +266,7 @@ public final class ControllerLoop implements AutoCloseable {
             var unused = nodes.report(broker, replica)
                     .exceptionally(e -> new ReplicaAnswer.Unreachable())
                     .thenAccept(report -> loop.post(() -> {
-                        LOG.debug("node {} has {} of {}", broker.nodeId(), report, replica);
+                        LOG.debug("node {} reported {} for {}", broker.nodeId(), report, replica);
                         core.onReplicaReport(broker, replica, report, loop.nowNanos());
                     }));
         }

@@ -7,10 +7,13 @@ import io.varve.metadata.controller.ReplicaAnswer;
 import io.varve.metadata.image.ReplicaId;
 import java.util.concurrent.CompletableFuture;
 
-/** How a controller reaches out to nodes. Futures complete on any thread, and always do. *Thread-safe.* */
+/**
+ * The network calls from the controller to other nodes. Every future eventually completes, on any thread.
+ * <i>Thread-safe.</i>
+ */
 public interface NodeReach {
 
-    /** For a controller that cannot reach anybody: nothing is proven, and silence is left to the session. */
+    /** An implementation that reaches no node, so failures are detected only by the session timeout. */
     NodeReach NONE = new NodeReach() {
         @Override
         public CompletableFuture<DialResult> dial(BrokerRef broker) {
@@ -23,9 +26,9 @@ public interface NodeReach {
         }
     };
 
-    /** Connects once to the node's peer port. */
+    /** Tries once to connect to the node's peer port. */
     CompletableFuture<DialResult> dial(BrokerRef broker);
 
-    /** What this registration of the node has of a partition. */
+    /** Asks this registration of the node for the state of one of its replicas. */
     CompletableFuture<ReplicaAnswer> report(BrokerRef broker, ReplicaId replica);
 }

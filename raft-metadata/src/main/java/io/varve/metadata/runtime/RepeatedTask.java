@@ -55,7 +55,7 @@ public final class RepeatedTask {
         try {
             Duration pause = chore.run();
             if (failures > 0) {
-                LOG.info("{} works again after {} failures", name, failures);
+                LOG.info("{} succeeded again after {} failures", name, failures);
                 failures = 0;
             }
             watch.ran(name, null);
@@ -73,9 +73,9 @@ public final class RepeatedTask {
     /** What fails every second must not fill the log. */
     private void log(Throwable t) {
         if (failures == 1) {
-            LOG.warn("{} failed and is tried again in {}", name, afterFailure, t);
+            LOG.warn("{} failed and will be retried in {}", name, afterFailure, t);
         } else if (Long.bitCount(failures) == 1) {
-            LOG.warn("{} has failed {} times in a row and is tried again: {}", name, failures, t.toString());
+            LOG.warn("{} has failed {} times in a row and will be retried: {}", name, failures, t.toString());
         }
     }
 }

@@ -94,7 +94,7 @@ public final class SteadyTimer extends ScheduledThreadPoolExecutor {
         try {
             command.run();
         } catch (Throwable t) {
-            LOG.error("{}: an event failed, it goes on with the next one", name, t);
+            LOG.error("{}: an event failed; the timer continues with the next event", name, t);
             watch.broke(name, t);
         }
     }

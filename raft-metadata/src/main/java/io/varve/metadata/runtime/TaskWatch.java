@@ -3,10 +3,10 @@ package io.varve.metadata.runtime;
 
 import org.jspecify.annotations.Nullable;
 
-/** Hears how the tasks of a {@link SteadyTimer} go. Called on its thread: an implementation must not block. */
+/** Observes the tasks of a {@link SteadyTimer}. It is called on the timer's thread and must not block. */
 public interface TaskWatch {
 
-    /** Nobody is told: failures are in the log only. */
+    /** Ignores every event, so failures are only logged. */
     TaskWatch NONE = new TaskWatch() {
         @Override
         public void ran(String task, @Nullable Throwable failure) {}
@@ -16,13 +16,13 @@ public interface TaskWatch {
     };
 
     /**
-     * After each run of a task that comes again.
+     * Called after each run of a periodic task.
      *
-     * @param task its name, as people read it
-     * @param failure null when it has done its work
+     * @param task the task's human-readable name
+     * @param failure what the task threw, or null if it succeeded
      */
     void ran(String task, @Nullable Throwable failure);
 
-    /** Something that was to be done once has thrown; the timer goes on. */
+    /** Called when a one-time task has thrown. The timer keeps running. */
     void broke(String timer, Throwable failure);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The threads around the pure cores of this module. */
+/** The loops and timers that run the pure cores of this module. */
 @NullMarked
 package io.varve.metadata.runtime;
 

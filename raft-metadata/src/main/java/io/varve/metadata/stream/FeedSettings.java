@@ -15,7 +15,7 @@ public record FeedSettings(int historyDeltas, int historyRecords, int messageRec
 
     public FeedSettings {
         if (historyDeltas < 1 || messageRecords < 1) {
-            throw new IllegalArgumentException("a feed needs room for a delta and for a record");
+            throw new IllegalArgumentException("a feed must have room for at least one delta and one record");
         }
     }
 }

@@ -1,25 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.stream;
 
-/** What a follower of the metadata does to the world. Calls only enqueue, and never call back. */
+/** The effects of a metadata follower. An implementation only enqueues, and never calls back into the follower. */
 public interface FollowerPort {
 
     /**
-     * Opens a stream to a voter, which takes messages at once; tell {@link FeedFollower#onClosed} if it breaks or cannot be opened.
+     * Opens a stream to a voter. The stream must accept messages immediately. If it breaks or cannot be opened, the
+     * implementation calls {@link FeedFollower#onClosed} later.
      *
-     * @param stream names it from now on; never used twice by this follower
+     * @param stream identifies the stream in later calls; this follower never reuses the number
      */
     void connect(int voter, long stream);
 
-    /** Dropped silently once the stream is closed. */
+    /** Sends a subscription request. It is silently dropped if the stream is closed. */
     void send(long stream, StreamMessage.Subscribe request);
 
-    /** Nothing is wanted of this stream any more; {@link FeedFollower#onClosed} need not be told. */
+    /**
+     * Closes a stream that the follower no longer needs. Calling {@link FeedFollower#onClosed} afterwards is optional.
+     */
     void close(long stream);
 
-    /** The metadata has moved. */
+    /** Publishes new metadata to the node. */
     void publish(MetadataUpdate update);
 
-    /** What this node has is not this cluster's log: it must stop, and an operator must look at it. */
+    /**
+     * Reports that this node's metadata does not match the cluster's log. The node must stop until an operator has
+     * investigated.
+     */
     void diverged(String detail);
 }

@@ -53,7 +53,7 @@ public final class MetadataFeed {
     public void onApplied(MetadataDelta delta, MetadataImage next, long nowNanos) {
         if (image == null || image.index() != delta.prevIndex()) {
             throw new IllegalArgumentException("delta " + delta.index() + " follows index " + delta.prevIndex()
-                    + ", the feed is at " + (image == null ? "no image" : String.valueOf(image.index())));
+                    + ", but the feed is at " + (image == null ? "no image" : String.valueOf(image.index())));
         }
         history.add(delta);
         image = next;
@@ -76,7 +76,7 @@ public final class MetadataFeed {
         }
         var has = image;
         var refused = has == null
-                ? new Refused(subscribe.subscription(), Refusal.STARTING, "this voter has no image yet")
+                ? new Refused(subscribe.subscription(), Refusal.STARTING, "this voter has not loaded the metadata yet")
                 : contradiction(subscribe, has);
         if (refused != null) {
             subscribers.remove(stream);
@@ -105,7 +105,7 @@ public final class MetadataFeed {
                         s.subscription(),
                         Refusal.DIVERGED,
                         "node " + s.nodeId() + " has term " + s.lastTerm() + " at index " + s.lastIndex()
-                                + ", this cluster's log has not")
+                                + ", which does not match this cluster's metadata log")
                 : null;
     }
 

@@ -18,7 +18,7 @@ final class VoterRound {
 
     private static List<Integer> checked(List<Integer> voters) {
         if (voters.isEmpty()) {
-            throw new IllegalArgumentException("there is no voter to follow");
+            throw new IllegalArgumentException("the list of voters is empty");
         }
         return List.copyOf(voters);
     }

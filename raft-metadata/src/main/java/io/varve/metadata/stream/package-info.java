@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * How nodes that are no voters get the metadata: a voter's feed of committed deltas, and the follower of such feeds. Only
- * what is committed and applied is ever sent, so a follower never has to take anything back. Pure: events in, ports out.
+ * Delivers the metadata to nodes that are not voters. A voter serves a feed of deltas, and each other node follows one
+ * such feed. Only committed and applied deltas are sent, so a follower never rolls back. Both sides are pure cores,
+ * which take events and call ports.
  */
 @NullMarked
 package io.varve.metadata.stream;

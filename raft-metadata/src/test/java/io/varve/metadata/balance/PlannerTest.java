@@ -101,7 +101,8 @@ class PlannerTest {
 
         assertThat(plan.problems()).hasSize(12);
         assertThat(plan.problems().get(0).message())
-                .isEqualTo("partition t-0 cannot leave node 2: every node that takes replicas has one already");
+                .isEqualTo(
+                        "partition t-0 cannot be moved off node 2: every node that accepts replicas already hosts one");
         assertThat(plan.moves()).allSatisfy(move -> assertThat(move.bytes()).isZero());
         assertThat(plan.nodes().get(1).after()).isEqualTo(new Share(12, 0, 120));
     }
@@ -111,8 +112,9 @@ class PlannerTest {
         var plan = three().node(4, "", false, Duty.ALL).plan(leaving(2));
 
         assertThat(plan.problems().get(0).message())
-                .isEqualTo("partition t-0 cannot leave node 2: every node that takes replicas has one already,"
-                        + " but for those that are down or drained: 4");
+                .isEqualTo(
+                        "partition t-0 cannot be moved off node 2: every node that accepts replicas already hosts one,"
+                                + " except for nodes that are down or drained: 4");
     }
 
     @Test
@@ -201,7 +203,7 @@ class PlannerTest {
                 .extracting(MetadataError::message)
                 .first()
                 .asString()
-                .contains("t-0 cannot have more than 4 replicas instead of 5");
+                .contains("t-0 can have only 4 replicas instead of 5");
     }
 
     @Test
@@ -220,7 +222,7 @@ class PlannerTest {
         assertThat(cluster.plan().nodes()).extracting(NodeShares::before).containsOnly(new Share(1, 1, 1));
         assertThat(cluster.plan(leaving(2)).problems())
                 .extracting(MetadataError::message)
-                .containsExactly("partition t-0 is on its way to nodes [2] and is left alone");
+                .containsExactly("partition t-0 is being reassigned to nodes [2] and is left out of the plan");
     }
 
     @Test

@@ -206,7 +206,7 @@ class TopicCommandsTest {
                         .rejection()
                         .orElseThrow()
                         .message())
-                .isEqualTo("topic orders: durability is chosen when a topic is created and stays written");
+                .isEqualTo("topic orders: durability cannot be changed after a topic is created; it remains written");
         assertThat(world.apply(new AlterConfigs(uuid("orders"), new TreeMap<>(Map.of("durability", Optional.empty()))))
                         .rejection())
                 .isPresent();

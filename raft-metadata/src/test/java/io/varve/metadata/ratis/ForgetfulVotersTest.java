@@ -205,7 +205,7 @@ class ForgetfulVotersTest {
             var first = group.start(keeper);
 
             await().atMost(VoterGroup.LIMIT).until(first.fatal::isDone);
-            assertThat(first.fatal.get()).hasMessageContaining("has lost decisions that this node has");
+            assertThat(first.fatal.get()).hasMessageContaining("has lost committed entries that this node has");
             assertThat(Objects.requireNonNull((RaftStartException) first.fatal.get())
                             .hint())
                     .contains("--initial-voters none");

@@ -52,21 +52,21 @@ class RaftDirectoryTest {
         refused(
                 () -> start(new RaftIdentity(id.clusterId(), 1, World.uuid("disk"))),
                 Kind.FOREIGN,
-                "belongs to data directory");
+                "belongs to storage directory");
     }
 
     @Test
     void shouldRefuseLogOfAnotherCluster() throws Exception {
         RaftDirectory.format(directory, Voter.IDENTITY);
         Files.createDirectory(directory.resolve(World.uuid("x").toString()));
-        refused(() -> start(Voter.IDENTITY), Kind.FOREIGN, "holds the log of cluster");
+        refused(() -> start(Voter.IDENTITY), Kind.FOREIGN, "contains the log of cluster");
     }
 
     @Test
     void shouldRefuseWipedDirectoryOnceItWasStarted() throws Exception {
         Voter.lead(directory).close();
         delete(directory.resolve(Voter.IDENTITY.clusterId().toString()));
-        refused(() -> start(Voter.IDENTITY), Kind.DISK_LOST, "is gone");
+        refused(() -> start(Voter.IDENTITY), Kind.DISK_LOST, "is missing from");
     }
 
     @Test
@@ -79,7 +79,7 @@ class RaftDirectoryTest {
                 Files.delete(file);
             }
         }
-        refused(() -> start(Voter.IDENTITY), Kind.DAMAGED, "holds no log");
+        refused(() -> start(Voter.IDENTITY), Kind.DAMAGED, "contains no log");
     }
 
     @Test

@@ -195,7 +195,7 @@ class VoterGroupTest {
                     var rejection = Voter.rejection(t);
                     assertThat(rejection.reason()).isEqualTo(ErrorReason.ERROR_REASON_NOT_CONTROLLER);
                     assertThat(rejection.outcome()).isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
-                    assertThat(rejection.error().message()).contains("node " + leader + " does");
+                    assertThat(rejection.error().message()).contains("the leader is node " + leader);
                 });
             }
         }

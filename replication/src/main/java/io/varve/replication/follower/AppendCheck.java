@@ -29,7 +29,9 @@ final class AppendCheck {
             return refused(NackCode.CORRUPT, damage);
         }
         if (append.baseOffset() > end) {
-            return refused(NackCode.GAP, "the append begins at " + append.baseOffset() + ", the log ends at " + end);
+            return refused(
+                    NackCode.GAP,
+                    "the append begins at offset " + append.baseOffset() + ", but the log ends at " + end);
         }
         if (append.baseOffset() < end) {
             return endOffset(append) <= end ? hasAll(append) : firstBehindOverlap(append, EpochView.of(log));
@@ -37,11 +39,11 @@ final class AppendCheck {
         if (!isPrevEpoch(lastEpoch, append, log)) {
             return refused(
                     NackCode.EPOCH_MISMATCH,
-                    "the record before " + end + " has epoch " + lastEpoch + " here, " + append.prevEpoch()
-                            + " at the leader");
+                    "the record before offset " + end + " has epoch " + lastEpoch + " on the follower and "
+                            + append.prevEpoch() + " on the leader");
         }
         if (log.stagedBytes() >= stagedBytesMax) {
-            return refused(NackCode.BUSY, log.stagedBytes() + " bytes wait for the disk");
+            return refused(NackCode.BUSY, log.stagedBytes() + " bytes are waiting to be written to disk");
         }
         return new Verdict(0, null, "");
     }
@@ -65,15 +67,15 @@ final class AppendCheck {
             if (chunk.endOffset() > end) {
                 return refused(
                         NackCode.EPOCH_MISMATCH,
-                        "the log ends at " + end + ", inside of the leader's batch " + chunk.baseOffset() + " to "
+                        "the log ends at offset " + end + ", inside the leader's batch " + chunk.baseOffset() + " to "
                                 + chunk.endOffset());
             }
             int epoch = here.epochAt(chunk.baseOffset());
             if (epoch != chunk.leaderEpoch() || here.epochAt(chunk.lastOffset()) != epoch) {
                 return refused(
                         NackCode.EPOCH_MISMATCH,
-                        "batch " + chunk.baseOffset() + " has epoch " + epoch + " here, " + chunk.leaderEpoch()
-                                + " at the leader");
+                        "batch " + chunk.baseOffset() + " has epoch " + epoch + " on the follower and "
+                                + chunk.leaderEpoch() + " on the leader");
             }
         }
         return hasAll(append);
@@ -100,11 +102,12 @@ final class AppendCheck {
                 return "batch " + chunk.baseOffset() + ": " + check.detail();
             }
             if (chunk.baseOffset() != expected) {
-                return "a batch begins at " + chunk.baseOffset() + ", the one before it ends at " + expected;
+                return "a batch begins at offset " + chunk.baseOffset() + ", but the previous batch ends at "
+                        + expected;
             }
             if (chunk.leaderEpoch() < epoch || chunk.leaderEpoch() > append.leaderEpoch()) {
-                return "batch " + chunk.baseOffset() + " has epoch " + chunk.leaderEpoch() + ", between " + epoch
-                        + " and " + append.leaderEpoch() + " it may have";
+                return "batch " + chunk.baseOffset() + " has epoch " + chunk.leaderEpoch() + ", but it must be between "
+                        + epoch + " and " + append.leaderEpoch();
             }
             expected = chunk.endOffset();
             epoch = chunk.leaderEpoch();

@@ -82,7 +82,7 @@ public final class Follower {
         state = now;
         leaderEpoch = Math.max(leaderEpoch, now.leaderEpoch());
         if (isNewEpoch || !follows) {
-            endSession(isNewEpoch ? NackCode.FENCED : NackCode.UNKNOWN_SESSION, "now is epoch " + leaderEpoch);
+            endSession(isNewEpoch ? NackCode.FENCED : NackCode.UNKNOWN_SESSION, "the epoch is now " + leaderEpoch);
             newestSession = 0;
         }
         following = follows;
@@ -119,11 +119,11 @@ public final class Follower {
     private boolean isOfThisEpoch(int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies) {
         int epoch = message.leaderEpoch();
         if (epoch < leaderEpoch) {
-            nack(message, replies, NackCode.FENCED, "epoch " + epoch + " is over, now is " + leaderEpoch);
+            nack(message, replies, NackCode.FENCED, "epoch " + epoch + " is stale; current is " + leaderEpoch);
             return false;
         }
         if (epoch > leaderEpoch) { // never adopted
-            unknownEpoch(message, replies, "epoch " + epoch + " is not known here yet, now is " + leaderEpoch);
+            unknownEpoch(message, replies, "epoch " + epoch + " is not known yet; current is " + leaderEpoch);
             return false;
         }
         if (!following || (state != null && state.leaderEpoch() == epoch && state.leader() != fromNode)) {
@@ -131,7 +131,7 @@ public final class Follower {
                     message,
                     replies,
                     NackCode.UNKNOWN_SESSION,
-                    "node " + fromNode + " does not lead this replica in epoch " + epoch);
+                    "node " + fromNode + " is not the leader of this partition in epoch " + epoch);
             return false;
         }
         return true;
@@ -150,12 +150,14 @@ public final class Follower {
                     open,
                     replies,
                     NackCode.STALE_INCARNATION,
-                    "meant for broker epoch " + open.targetBrokerEpoch() + ", this is " + port.brokerEpoch());
+                    "the session is for node epoch " + open.targetBrokerEpoch() + ", but this node has node epoch "
+                            + port.brokerEpoch());
         } else if (open.metadataIndex() > knownIndex()) { // P2
             unknownEpoch(
                     open,
                     replies,
-                    "metadata index " + open.metadataIndex() + " has not arrived, here is " + knownIndex());
+                    "metadata index " + open.metadataIndex() + " has not arrived yet; this node is at index "
+                            + knownIndex());
         } else if (isOld(open)) {
             nack(open, replies, NackCode.UNKNOWN_SESSION, "session " + newestSession + " is newer");
         } else if (whyNothingIsTaken() != null) {
@@ -223,8 +225,8 @@ public final class Follower {
         // P13. A reset may go below: who missed tombstones is no member, whose log ends above all that is compacted.
         if (to < highWatermark && !truncate.reset() && !cutIsUnclean) {
             throw new InvariantException(
-                    "truncation to " + to + " in epoch " + leaderEpoch + ", but everything below " + highWatermark
-                            + " is committed and no unclean election is newer than epoch "
+                    "truncation to offset " + to + " was requested in epoch " + leaderEpoch + ", but all records below "
+                            + highWatermark + " are committed and no unclean leader election is newer than epoch "
                             + EpochView.of(log).lastEpoch());
         }
         current.phase = Session.Phase.CUTTING;
@@ -248,7 +250,7 @@ public final class Follower {
     public void logCut() {
         Cut done = cut;
         if (done == null) {
-            throw new InvariantException("a truncation ended that nobody had asked for");
+            throw new InvariantException("a truncation completed that was never requested");
         }
         long end = log.stagedEndOffset();
         if (done.reset()) {
@@ -337,7 +339,7 @@ public final class Follower {
                 producers.copied(chunk, nowMillis);
                 next++;
                 if (!log.stage(chunk)) {
-                    logFailed("the log takes nothing");
+                    logFailed("the log does not accept appends");
                     return;
                 }
                 current.lastEpoch = epoch;
@@ -462,7 +464,7 @@ public final class Follower {
     }
 
     private void unknownSession(ReplicaMessage.ToFollower message, PeerReplies replies) {
-        String open = session == null ? "none is open" : "session " + session.number + " is " + session.phase;
+        String open = session == null ? "no session is open" : "session " + session.number + " is " + session.phase;
         nack(message, replies, NackCode.UNKNOWN_SESSION, open); // P11
     }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The follower of one partition as a pure core: messages of the leader and progress of the log in, answers and changes of the log out. No thread, clock,
- * randomness, file or network in here; time comes as a field of an event.
+ * The follower of one partition, as a pure core. It takes the leader's messages and the log's progress as events, and
+ * produces responses and log changes. It uses no threads, clocks, random numbers, files or network, and receives the
+ * time as a field of each event.
  */
 @NullMarked
 package io.varve.replication.follower;

@@ -53,8 +53,8 @@ final class AckTracker {
     /** The in-sync set as committed, and the set that counts: the larger one while a change is under way (P22). */
     void configure(List<Integer> isr, List<Integer> counted, int minInSync) {
         if (!counted.contains(selfId) || minInSync < 1) {
-            throw new InvariantException("node " + selfId + " cannot lead with isr " + isr + ", counted " + counted
-                    + ", min " + minInSync + " (I13, I14)");
+            throw new InvariantException("node " + selfId + " cannot lead with ISR " + isr + ", counted replicas "
+                    + counted + " and minimum ISR " + minInSync + " (I13, I14)");
         }
         for (Member member : members) {
             member.counts = counted.contains(member.id);

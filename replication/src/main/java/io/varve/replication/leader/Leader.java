@@ -91,8 +91,8 @@ public final class Leader {
         if (!acks.hasEnoughReplicas()) { // P26
             unanswered.failUncommitted(
                     RejectReason.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
-                    "the in-sync set shrank to " + acks.isrSize() + ", " + acks.minIsr()
-                            + " are needed; the batch is appended but not committed");
+                    "the ISR shrank to " + acks.isrSize() + ", but min.insync.replicas requires " + acks.minIsr()
+                            + "; the batch is appended but not committed");
         }
     }
 
@@ -187,16 +187,18 @@ public final class Leader {
             return refuse(
                     append,
                     RejectReason.FENCED_LEADER_EPOCH,
-                    "epoch " + wanted + " is over, now is " + epoch.leaderEpoch);
+                    "leader epoch " + wanted + " is stale; the current one is " + epoch.leaderEpoch);
         }
         if (wanted != Append.ANY_EPOCH && wanted > epoch.leaderEpoch) { // P2: never adopted from a peer
             return refuse(
                     append,
                     RejectReason.UNKNOWN_LEADER_EPOCH,
-                    "epoch " + wanted + " is not known here yet, now is " + epoch.leaderEpoch);
+                    "leader epoch " + wanted + " is not known on this node yet; the current one is "
+                            + epoch.leaderEpoch);
         }
         if (append.deadlineNanos() - nowNanos <= 0) {
-            return refuse(append, RejectReason.REQUEST_TIMED_OUT, "the deadline had passed before the append");
+            return refuse(
+                    append, RejectReason.REQUEST_TIMED_OUT, "the request timed out before the batch was appended");
         }
         if (append.acks() != AckLevel.ALL && append.chunk().producerId() >= 0) { // its duplicates could not be told
             return refuse(
@@ -205,26 +207,29 @@ public final class Leader {
                     "an idempotent producer needs acks=all, not " + append.acks());
         }
         if (append.acks() != AckLevel.ALL && isolated) { // another leader may be elected any moment
-            return refuse(append, RejectReason.NOT_LEADER_OR_FOLLOWER, "this node does not hear from the controller");
+            return refuse(
+                    append, RejectReason.NOT_LEADER_OR_FOLLOWER, "this node has lost contact with the controller");
         }
         if (append.acks() == AckLevel.ALL && !acks.hasEnoughReplicas()) { // P26
             return refuse(
                     append,
                     RejectReason.NOT_ENOUGH_REPLICAS,
-                    acks.isrSize() + " in-sync replicas, " + acks.minIsr() + " are needed");
+                    "the number of in-sync replicas is " + acks.isrSize() + ", but min.insync.replicas requires "
+                            + acks.minIsr());
         }
         if (log.stagedBytes() >= settings.stagedBytesMax()) {
             return refuse(
                     append,
                     RejectReason.THROTTLING_QUOTA_EXCEEDED,
-                    log.stagedBytes() + " bytes wait for the disk, the limit is " + settings.stagedBytesMax());
+                    log.stagedBytes() + " bytes are waiting to be written to disk, and the limit is "
+                            + settings.stagedBytesMax());
         }
         long uncommittedMax = epoch.bounds.uncommittedBytesMax();
         if (append.acks() == AckLevel.ALL && uncommitted.bytes() >= uncommittedMax) {
             return refuse(
                     append,
                     RejectReason.THROTTLING_QUOTA_EXCEEDED,
-                    uncommitted.bytes() + " bytes wait for the other replicas, the limit is " + uncommittedMax);
+                    uncommitted.bytes() + " bytes are waiting to be replicated, and the limit is " + uncommittedMax);
         }
         return true;
     }
@@ -269,7 +274,7 @@ public final class Leader {
         if (!log.stage(chunk)) { // it failed, and logFailed() with the certain ends is on its way
             append.completion()
                     .onResult(new AppendResult.Rejected(
-                            RejectReason.KAFKA_STORAGE_ERROR, says("the log takes no appends")));
+                            RejectReason.KAFKA_STORAGE_ERROR, says("the log does not accept appends")));
             return;
         }
         uncommitted.sent(endOffset, sizeBytes);
@@ -308,8 +313,8 @@ public final class Leader {
     /** The log got further; both ends are cumulative. */
     public void logProgressed(long writtenEndOffset, long flushedEndOffset) {
         if (writtenEndOffset > log.stagedEndOffset()) {
-            throw new InvariantException(says(
-                    "the log wrote up to " + writtenEndOffset + ", staged is only up to " + log.stagedEndOffset()));
+            throw new InvariantException(says("the log reports writes up to offset " + writtenEndOffset
+                    + ", but only offsets up to " + log.stagedEndOffset() + " are staged"));
         }
         acks.progress(epoch.selfId, writtenEndOffset, flushedEndOffset);
         progressed();
@@ -326,7 +331,7 @@ public final class Leader {
     private void progressed() {
         long moved = acks.highWatermark();
         if (moved < highWatermark) {
-            throw new InvariantException(says("high watermark fell from " + highWatermark + " to " + moved));
+            throw new InvariantException(says("the high watermark decreased from " + highWatermark + " to " + moved));
         }
         boolean hasMoved = moved > highWatermark;
         highWatermark = moved;
@@ -359,7 +364,7 @@ public final class Leader {
         if (now && !isolated) {
             unanswered.failUnreplicated(
                     RejectReason.NOT_LEADER_OR_FOLLOWER,
-                    "this node does not hear from the controller; the batch may or may not survive");
+                    "this node has lost contact with the controller; the batch may or may not survive");
         }
         isolated = now;
     }

@@ -37,7 +37,7 @@ public record LeaderSettings(
 
         public Steadiness {
             if (firstNanos < 0 || longestNanos < firstNanos || forgottenNanos < 0) {
-                throw new IllegalArgumentException("a bound below zero, or below the first");
+                throw new IllegalArgumentException("a limit is negative, or a maximum is below its initial value");
             }
         }
     }
@@ -60,7 +60,7 @@ public record LeaderSettings(
                 || flushStallNanos < 1
                 || openTimeoutNanos < 1
                 || proposalTimeoutNanos < 1) {
-            throw new IllegalArgumentException("a bound of zero or less");
+            throw new IllegalArgumentException("a limit is zero or negative");
         }
     }
 }

@@ -65,7 +65,7 @@ final class Trims {
             fail(
                     trim,
                     RejectReason.THROTTLING_QUOTA_EXCEEDED,
-                    WAITING_MAX + " trims already wait for the other replicas");
+                    WAITING_MAX + " trims are already waiting for the other replicas");
         } else {
             waiting.add(trim);
         }

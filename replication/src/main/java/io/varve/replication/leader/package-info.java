@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The leader of one partition as a pure core: events in, calls on two ports out. No thread, clock, randomness, file or network in here; time comes as
- * a field of an event. Sees batch headers and {@code Chunk}s and nothing else of the outside.
+ * The leader of one partition, as a pure core that takes events and calls two ports. It uses no threads, clocks, random
+ * numbers, files or network, and receives the time as a field of each event. It sees records only as batch headers and
+ * {@code Chunk}s.
  */
 @NullMarked
 package io.varve.replication.leader;

@@ -38,7 +38,7 @@ final class Greetings {
     PeerFrame.HelloAnswer judge(PeerFrame.Hello hello) {
         int version = self.versions().common(hello.versions());
         if (!hello.clusterId().equals(self.clusterId())) {
-            return refuse(HelloVerdict.OTHER_CLUSTER, "this is cluster " + self.clusterId());
+            return refuse(HelloVerdict.OTHER_CLUSTER, "this node belongs to cluster " + self.clusterId());
         }
         if (hello.target().nodeId() != self.nodeId() || hello.nodeId() == self.nodeId()) {
             return refuse(
@@ -48,12 +48,13 @@ final class Greetings {
         if (version == 0) {
             return refuse(
                     HelloVerdict.OTHER_VERSION,
-                    "this node speaks " + self.versions() + ", the caller " + hello.versions());
+                    "this node supports protocol versions " + self.versions() + ", but the caller supports "
+                            + hello.versions());
         }
         if (ownBrokerEpoch < 0 || hello.target().brokerEpoch() != ownBrokerEpoch) { // P7
             return refuse(
                     HelloVerdict.OTHER_INCARNATION,
-                    "this node's broker epoch is " + ownBrokerEpoch + ", not "
+                    "this node's node epoch is " + ownBrokerEpoch + ", not "
                             + hello.target().brokerEpoch());
         }
         String stale = stale(hello);
@@ -70,7 +71,7 @@ final class Greetings {
     private @Nullable String stale(PeerFrame.Hello hello) {
         long known = members == null ? -1 : members.brokerEpoch(hello.nodeId()).orElse(-1);
         if (hello.brokerEpoch() < known) {
-            return "node " + hello.nodeId() + " is registered under broker epoch " + known + ", not "
+            return "node " + hello.nodeId() + " is registered with node epoch " + known + ", not "
                     + hello.brokerEpoch();
         }
         for (InboundStream other : streams(hello.nodeId())) {
@@ -82,8 +83,8 @@ final class Greetings {
                     && hello.kind() == said.kind()
                     && hello.streamId() <= said.streamId();
             if (older || another || late) {
-                return "a newer stream is open, " + said.streamId() + " of incarnation " + said.incarnation()
-                        + " under broker epoch " + said.brokerEpoch();
+                return "a newer stream is open: stream " + said.streamId() + " of incarnation " + said.incarnation()
+                        + " with node epoch " + said.brokerEpoch();
             }
         }
         return null;
@@ -126,7 +127,7 @@ final class Greetings {
 
     private static PeerFrame.Hello hello(InboundStream stream) {
         if (stream.hello == null) {
-            throw new IllegalStateException("stream " + stream.inboundId + " has not been greeted");
+            throw new IllegalStateException("stream " + stream.inboundId + " has not completed its handshake");
         }
         return stream.hello;
     }

@@ -4,19 +4,26 @@ package io.varve.replication.link;
 import io.varve.replication.protocol.PeerReplies;
 import io.varve.replication.protocol.ReplicaMessage;
 
-/** What a {@link PeerInbox} does to the world. Nothing blocks, nothing calls back inside: everything only enqueues. */
+/**
+ * The effects of a {@link PeerInbox}. An implementation only enqueues: it never blocks or calls back into the inbox.
+ */
 public interface InboxPort {
-    /** False: no such replica, and nothing of the message is kept. True: takes over its chunks; the answers go to {@code replies}. */
+    /**
+     * Passes a message to its replica, which takes ownership of its chunks and responds to {@code replies}.
+     *
+     * @return false if this node has no such replica; the caller then still owns the message
+     */
     boolean deliver(int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies, long nowNanos);
 
-    /** Up to where this node's replicas, all of them, have taken over the metadata. */
+    /** Returns the metadata index that every replica on this node has applied. */
     long appliedMetadataIndex();
 
-    /** Somebody acts on metadata that has not arrived here (P2). */
+    /** Signals that another node acts on a metadata index that has not arrived here yet (P2). */
     void metadataWanted(long index);
 
+    /** Writes a frame to an inbound stream. */
     void write(long inboundId, PeerFrame frame);
 
-    /** Ends the stream, after what was written to it. No {@link PeerInbox#closed} is needed any more. */
+    /** Closes the stream after the frames already written. Calling {@link PeerInbox#closed} afterwards is optional. */
     void close(long inboundId, String why);
 }

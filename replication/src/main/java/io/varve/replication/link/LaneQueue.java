@@ -110,7 +110,7 @@ final class LaneQueue {
             Lane lane = round.getFirst();
             ReplicaMessage.ToFollower head = lane.head();
             if (head == null) {
-                throw new InvariantException("a partition is in the round of a stream with nothing to send (I26)");
+                throw new InvariantException("a partition with nothing to send is scheduled on a stream (I26)");
             }
             long payload = payloadBytes(head);
             if (!hasCredit(lane.inFlightBytes(), payload, limits.partitionInFlightBytes())) {
@@ -257,9 +257,9 @@ final class LaneQueue {
         boolean partitionHolds = lane.inFlightBytes() <= limits.partitionInFlightBytes() || lane.inFlightCount() == 1;
         boolean streamHolds = inFlightBytes <= limits.streamInFlightBytes() || inFlightCount == 1;
         if (!partitionHolds || !streamHolds || inFlightBytes < 0 || inFlightCount < 0 || queuedBytes < 0) {
-            throw new InvariantException("in flight are " + lane.inFlightBytes() + " bytes of a partition and "
-                    + inFlightBytes + " of the stream, allowed are " + limits.partitionInFlightBytes() + " and "
-                    + limits.streamInFlightBytes() + "; " + queuedBytes + " wait (I26)");
+            throw new InvariantException(lane.inFlightBytes() + " bytes of a partition and " + inFlightBytes
+                    + " bytes of the stream are in flight, but the limits are " + limits.partitionInFlightBytes()
+                    + " and " + limits.streamInFlightBytes() + "; " + queuedBytes + " bytes are queued (I26)");
         }
     }
 }

@@ -64,9 +64,9 @@ public record LinkSettings(Times times, Limits limits) {
                     || frameBytes < 1
                     || queueLowBytes > queueHighBytes
                     || queueHighBytes > queueMaxBytes) {
-                throw new IllegalArgumentException("limits of a link contradict each other: quantum " + quantumBytes
-                        + ", frame " + frameBytes + ", queue " + queueLowBytes + ", " + queueHighBytes + ", "
-                        + queueMaxBytes);
+                throw new IllegalArgumentException(
+                        "the limits of a link contradict each other: quantum " + quantumBytes + ", frame " + frameBytes
+                                + ", queue " + queueLowBytes + ", " + queueHighBytes + ", " + queueMaxBytes);
             }
         }
     }

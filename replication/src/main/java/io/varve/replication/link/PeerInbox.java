@@ -41,7 +41,7 @@ public final class PeerInbox {
     public void registered(long brokerEpoch) {
         if (brokerEpoch != greetings.ownBrokerEpoch()) {
             greetings.registered(brokerEpoch);
-            closeAll(true, "this node is registered anew, under broker epoch " + brokerEpoch);
+            closeAll(true, "this node has registered again, with node epoch " + brokerEpoch);
         }
     }
 
@@ -53,7 +53,7 @@ public final class PeerInbox {
     /** Somebody dialled; the first frame must be a Hello. {@code inboundId} is given by the shell and never used again. */
     public void opened(long inboundId, long nowNanos) {
         if (ungreeted >= settings.ungreetedMax()) {
-            port.close(inboundId, ungreeted + " streams have not said who they are");
+            port.close(inboundId, ungreeted + " other streams have not completed their handshake yet");
             return;
         }
         InboundStream stream = new InboundStream(inboundId, nowNanos, settings.answersMax(), this::talks);
@@ -127,7 +127,10 @@ public final class PeerInbox {
             }
         } else {
             frame.release();
-            close(stream, "an unexpected " + frame.getClass().getSimpleName() + (greeted == null ? ", no Hello" : ""));
+            close(
+                    stream,
+                    "received an unexpected " + frame.getClass().getSimpleName()
+                            + (greeted == null ? " before Hello" : ""));
         }
     }
 
@@ -146,7 +149,7 @@ public final class PeerInbox {
         stream.hello = hello;
         ungreeted--;
         for (InboundStream other : greetings.add(stream, settings.streamsPerPeerMax())) {
-            close(other, "node " + hello.nodeId() + " has newer streams");
+            close(other, "node " + hello.nodeId() + " has opened newer streams");
         }
     }
 
@@ -161,7 +164,8 @@ public final class PeerInbox {
     private void arrivedOpen(InboundStream stream, int fromNode, Open open, long applied, long nowNanos) {
         long own = greetings.ownBrokerEpoch();
         if (open.targetBrokerEpoch() != own) { // P7
-            String detail = "meant for broker epoch " + open.targetBrokerEpoch() + ", this is " + own;
+            String detail = "the session is for node epoch " + open.targetBrokerEpoch()
+                    + ", but this node has node epoch " + own;
             refuse(stream, open, NackCode.STALE_INCARNATION, detail);
             return;
         }
@@ -175,17 +179,17 @@ public final class PeerInbox {
                     stream,
                     open,
                     NackCode.UNKNOWN_SESSION,
-                    "session " + other.open().session() + " of broker epoch "
-                            + other.open().leaderBrokerEpoch() + " is waiting");
+                    "session " + other.open().session() + " of node epoch "
+                            + other.open().leaderBrokerEpoch() + " is already waiting");
         } else if (other == null && parked.size() >= settings.parkedMax()) {
-            refuse(stream, open, NackCode.BUSY, parked.size() + " Opens wait for metadata");
+            refuse(stream, open, NackCode.BUSY, parked.size() + " Open messages are already waiting for metadata");
         } else {
             parked.add(new ParkedOpens.Parked(stream, fromNode, open, nowNanos));
             port.metadataWanted(open.metadataIndex());
         }
         if (parked.size() > settings.parkedMax()) {
             throw new InvariantException(
-                    parked.size() + " Opens are parked, allowed are " + settings.parkedMax() + " (I26)");
+                    parked.size() + " Open messages are waiting, but the limit is " + settings.parkedMax() + " (I26)");
         }
     }
 
@@ -229,14 +233,15 @@ public final class PeerInbox {
             if (one.open().metadataIndex() <= applied) {
                 arrivedOpen(one.stream(), one.fromNode(), one.open(), applied, nowNanos);
             } else {
-                String detail = "metadata of " + one.open().metadataIndex() + " has not arrived, only of " + applied;
+                String detail = "metadata index " + one.open().metadataIndex()
+                        + " has not arrived yet; this node is at index " + applied;
                 refuse(one.stream(), one.open(), NackCode.UNKNOWN_EPOCH, detail);
             }
         }
         if (ungreeted > 0) {
             for (InboundStream stream : List.copyOf(streams.values())) {
                 if (stream.hello == null && nowNanos - stream.openedNanos >= settings.greetingTimeoutNanos()) {
-                    close(stream, "no Hello in " + settings.greetingTimeoutNanos() + " ns");
+                    close(stream, "no Hello arrived within " + settings.greetingTimeoutNanos() + " ns");
                 }
             }
         }
@@ -248,7 +253,7 @@ public final class PeerInbox {
         for (InboundStream stream : talking) {
             stream.isTalking = false;
             if (stream.overflowed()) {
-                close(stream, "more than " + settings.answersMax() + " answers in a turn");
+                close(stream, "more than " + settings.answersMax() + " responses were queued in one turn");
             } else {
                 stream.write(port);
             }

@@ -59,7 +59,7 @@ public final class PeerLink {
     public void registered(long brokerEpoch, long nowNanos) {
         if (brokerEpoch != ownBrokerEpoch) {
             ownBrokerEpoch = brokerEpoch;
-            startOver("this node is registered anew, under broker epoch " + brokerEpoch, nowNanos);
+            startOver("this node has registered again, with node epoch " + brokerEpoch, nowNanos);
         }
     }
 
@@ -71,7 +71,7 @@ public final class PeerLink {
             startOver(
                     target < 0
                             ? "node " + peerNodeId + " is not registered"
-                            : "node " + peerNodeId + " is registered anew, under broker epoch " + target,
+                            : "node " + peerNodeId + " has registered again, with node epoch " + target,
                     nowNanos);
         }
     }
@@ -120,7 +120,7 @@ public final class PeerLink {
     /** The stream, or the attempt, failed or was closed by the other end. */
     public void streamDown(PeerStream kind, long streamId, String why, long nowNanos) {
         if (streams[kind.ordinal()].isCurrent(streamId)) {
-            end("the stream " + kind + " to node " + peerNodeId + " ended: " + why, nowNanos);
+            end("the " + kind + " stream to node " + peerNodeId + " ended: " + why, nowNanos);
             lastFailure = why;
         }
     }
@@ -141,7 +141,8 @@ public final class PeerLink {
         boolean isCommit = message instanceof ReplicaMessage.Commit;
         if (isCommit != (kind == PeerStream.CONTROL)) {
             LaneQueue.release(message);
-            throw new IllegalArgumentException("a " + message.getClass().getSimpleName() + " does not go on " + kind);
+            throw new IllegalArgumentException(
+                    "a " + message.getClass().getSimpleName() + " cannot be sent on the " + kind + " stream");
         }
         if (!up) {
             LaneQueue.release(message);
@@ -178,7 +179,8 @@ public final class PeerLink {
                 targetBrokerEpoch,
                 NackCode.BUSY,
                 FollowerPosition.withoutLog(message.leaderEpoch()),
-                queuedMessages() + " messages, " + queuedBytes() + " bytes, wait for the link to node " + peerNodeId));
+                queuedMessages() + " messages (" + queuedBytes() + " bytes) are queued for the link to node "
+                        + peerNodeId));
     }
 
     /** Takes over the frame. One of an earlier attempt is dropped. */
@@ -197,8 +199,8 @@ public final class PeerLink {
         } else {
             frame.release();
             end(
-                    "node " + peerNodeId + " said " + frame.getClass().getSimpleName() + " on " + kind
-                            + " while it was " + stream.state,
+                    "node " + peerNodeId + " sent " + frame.getClass().getSimpleName() + " on the " + kind
+                            + " stream while it was " + stream.state,
                     nowNanos);
         }
     }
@@ -219,12 +221,14 @@ public final class PeerLink {
         boolean expected = answer.brokerEpoch() == targetBrokerEpoch; // P7
         boolean same = peerIncarnation == null || peerIncarnation.equals(answer.incarnation());
         if (!answer.accepted()) {
-            end("node " + peerNodeId + " refused: " + answer.verdict() + ", " + answer.detail(), nowNanos);
+            end(
+                    "node " + peerNodeId + " refused the connection: " + answer.verdict() + ", " + answer.detail(),
+                    nowNanos);
         } else if (!expected || !same) {
             end(
-                    "node " + peerNodeId + " answered as incarnation " + answer.incarnation() + " of broker epoch "
-                            + answer.brokerEpoch() + "; expected were " + peerIncarnation + " and "
-                            + targetBrokerEpoch,
+                    "node " + peerNodeId + " responded as incarnation " + answer.incarnation() + " with node epoch "
+                            + answer.brokerEpoch() + ", but incarnation " + peerIncarnation + " with node epoch "
+                            + targetBrokerEpoch + " was expected",
                     nowNanos);
         } else {
             peerIncarnation = answer.incarnation();
@@ -259,16 +263,19 @@ public final class PeerLink {
         boolean greeting = !up && streams[0].state != StreamState.DOWN;
         if (greeting && nowNanos - attemptNanos >= times.greetingTimeoutNanos()) {
             end(
-                    "node " + peerNodeId + " did not connect and greet in " + millis(times.greetingTimeoutNanos()),
+                    "node " + peerNodeId + " did not connect and complete the handshake within "
+                            + millis(times.greetingTimeoutNanos()),
                     nowNanos);
         } else if (up && pulses.isOverdue(nowNanos)) {
-            end("node " + peerNodeId + " answered no pulse for " + millis(times.pulseTimeoutNanos()), nowNanos);
+            end(
+                    "node " + peerNodeId + " did not answer a heartbeat for " + millis(times.pulseTimeoutNanos()),
+                    nowNanos);
         }
         for (PeerStream kind : BULK) {
             OutboundStream stream = streams[kind.ordinal()];
             if (up && stream.isProbed && nowNanos - stream.probeNanos >= times.bulkTimeoutNanos()) {
                 end(
-                        "node " + peerNodeId + " answered no pulse on " + kind + " for "
+                        "node " + peerNodeId + " did not answer a heartbeat on the " + kind + " stream for "
                                 + millis(times.bulkTimeoutNanos()),
                         nowNanos);
             }

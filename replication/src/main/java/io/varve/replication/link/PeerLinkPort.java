@@ -4,29 +4,34 @@ package io.varve.replication.link;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
 
-/** What a {@link PeerLink} does to the world. Nothing blocks, nothing calls back inside: everything only enqueues. */
+/** The effects of a {@link PeerLink}. An implementation only enqueues: it never blocks or calls back into the link. */
 public interface PeerLinkPort {
-    /** Dials one stream; answered by {@link PeerLink#streamUp} or {@link PeerLink#streamDown}, or never. */
+    /**
+     * Opens one stream. The result, if one arrives, goes to {@link PeerLink#streamUp} or {@link PeerLink#streamDown}.
+     */
     void connect(PeerStream kind, long streamId);
 
-    /** Takes over the frame. Answered, once the transport takes more, by {@link PeerLink#writable}: at once if it is never full. */
+    /**
+     * Writes a frame and takes ownership of it. The implementation calls {@link PeerLink#writable} as soon as the
+     * transport accepts more.
+     */
     void write(PeerStream kind, long streamId, PeerFrame frame);
 
-    /** The stream, or the attempt, is over for the link: no event of it matters any more. */
+    /** Closes a stream or abandons the attempt to open it. The link ignores its later events. */
     void disconnect(PeerStream kind, long streamId);
 
-    /** An answer for the leader of its partition. */
+    /** Passes a follower's response to the leader of its partition. */
     void deliver(ReplicaMessage.ToLeader message);
 
-    /** All streams have greeted: sessions can begin. */
+    /** Reports that all streams have completed their handshake, so sessions can be opened. */
     void linkUp();
 
-    /** All sessions on this link are void. Once for each {@link #linkUp}. */
+    /** Reports that all sessions on this link have ended. It is called once for each {@link #linkUp}. */
     void linkDown(String why);
 
-    /** The other node has given a sign of life (P23). */
+    /** Reports that the other node has shown that it is alive (P23). */
     void linkHeard();
 
-    /** The link holds too much, or no longer. Not pressed after {@link #linkUp}. */
+    /** Turns backpressure on or off. It is off after {@link #linkUp}. */
     void pressed(boolean pressed);
 }

@@ -8,7 +8,8 @@ public record ProtocolRange(int minVersion, int maxVersion) {
 
     public ProtocolRange {
         if (minVersion < 1 || maxVersion < minVersion) {
-            throw new IllegalArgumentException("protocol versions " + minVersion + " to " + maxVersion);
+            throw new IllegalArgumentException(
+                    "the protocol version range " + minVersion + " to " + maxVersion + " is invalid");
         }
     }
 

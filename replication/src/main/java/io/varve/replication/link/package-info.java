@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The link between two nodes as pure cores, both ends: a leader's node dials {@code PeerLink}, a follower's node answers with {@code PeerInbox}. Streams
- * and their greeting, many partitions on few streams, bounds, signs of life. Knows nothing of what the messages mean beyond their session and their size.
+ * Both ends of the replication link between two nodes, as pure cores. The leader's node connects with a
+ * {@code PeerLink}, and the follower's node accepts with a {@code PeerInbox}. They handle the handshake, the
+ * multiplexing of many partitions over a few streams, backpressure and heartbeats. They look only at the session and
+ * the size of a message.
  */
 @NullMarked
 package io.varve.replication.link;

@@ -10,123 +10,162 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log as a replica sees it. Nothing here blocks, and no completion is called inside of the call that asked for it: it comes later on the loop, as an
- * event of its own. A replica asks for one change at a time and stages nothing while one is under way. *Confined to the loop.*
+ * A replica's interface to its log. No method blocks. A completion is never called during the call that requested it;
+ * it runs later on the loop, as a separate event. A replica requests one change at a time, and stages nothing while a
+ * change is in flight. <i>Confined to the replica's loop.</i>
  */
 public interface ReplicaLog {
+    /** Returns the first offset that is served. */
     long logStartOffset();
 
-    /** A log start offset that is known to survive a power loss (P45); at most {@link #logStartOffset()}. */
+    /**
+     * Returns a log start offset that is known to survive a power loss (P45). It is at most {@link #logStartOffset()}.
+     */
     long durableStartOffset();
 
-    /** Where the next batch must begin. */
+    /** Returns the offset at which the next batch must begin. */
     long stagedEndOffset();
 
+    /** Returns the offset below which all records have been handed to the kernel. */
     long writtenEndOffset();
 
+    /** Returns the offset below which all records are on disk. */
     long flushedEndOffset();
 
-    /** Bytes staged and not yet written. */
+    /** Returns the number of staged bytes that are still waiting for the disk. */
     long stagedBytes();
 
-    /** The epochs of everything up to {@link #stagedEndOffset()}, oldest first. */
+    /** Returns the leader epochs up to {@link #stagedEndOffset()}, oldest first. */
     List<EpochEntry> epochChain();
 
-    /** Tombstones below it may be missing: whoever lacks part of the log below it may have missed what they deleted. */
+    /**
+     * Returns the offset below which tombstones may have been removed. A follower whose log ends below it may have
+     * missed deletions.
+     */
     long tombstoneHorizon();
 
-    /** Whether it takes nothing until it is reopened. */
+    /** Returns whether the log has failed. It then accepts no appends until it is reopened. */
     boolean failed();
 
     // ---- appends
 
-    /** Begins a leader epoch; durable before any batch of it counts as written. */
+    /** Starts a leader epoch. The entry is durable before any batch of the epoch is reported as written. */
     void assignEpoch(int leaderEpoch, long startOffset);
 
-    /** Takes over one reference of a chunk with its place assigned; false if the log has failed, then nothing of it is kept. */
+    /**
+     * Queues a chunk whose offset and epoch are assigned, and consumes one reference of it. Returns false, and keeps
+     * nothing, if the log has failed.
+     */
     boolean stage(Chunk chunk);
 
-    /** The next checkpoint writes it; never above what is written. */
+    /** Sets the high watermark for the next checkpoint. It is never above the written end offset. */
     void checkpointHighWatermark(long highWatermark);
 
     // ---- reads
 
-    /** The chunk in memory that holds {@code offset}, borrowed; null if it is only on disk, or nowhere. */
+    /**
+     * Returns the cached chunk that contains {@code offset}, or null if it is not in memory. The chunk is borrowed: the
+     * caller gets no reference of its own.
+     */
     @Nullable
     Chunk tail(long offset);
 
     /**
-     * Reads whole written batches from the one that holds {@code offset} on, at least one if there is any, from the disk; the answer comes as a later
-     * event.
+     * Reads whole written batches from disk, starting with the one that contains {@code offset}. It reads at least one
+     * batch if there is any.
      */
     void read(long offset, int maxBytes, ReadCompletion completion);
 
-    /** Called once. */
+    /** Receives the result of a read. Exactly one of the methods is called, once. */
     interface ReadCompletion {
-        /** The chunks are the receiver's to release; none if nothing is written at that offset yet. */
+        /** Delivers the chunks, which the receiver must release. The list is empty if the offset is not written yet. */
         void read(List<Chunk> chunks);
 
-        /** @param damaged whether the bytes are there and wrong (P34) */
+        /**
+         * Reports a failed read.
+         *
+         * @param damaged whether the read failed because the bytes are corrupt (P34)
+         */
         void failed(String detail, boolean damaged);
     }
 
     /**
-     * Asks for what another log needs that begins at {@code offset}, or at this log's start if that is above it: where the batch begins that holds it, and
-     * the producers as of there (P41). The answer comes as a later event.
+     * Finds the point from which a follower can be rebuilt: the base offset of the batch that contains {@code offset},
+     * or the log start offset if that is higher, and the producer state as of that batch (P41).
      */
     void startingPoint(long offset, StartCompletion completion);
 
-    /** Called once. */
+    /** Receives a starting point. Exactly one of the methods is called, once. */
     interface StartCompletion {
-        /** @param producers by {@link ProducerStates#encode}, read-only */
+        /**
+         * Delivers the starting point.
+         *
+         * @param producers a read-only buffer in the format of {@link ProducerStates#encode}
+         */
         void found(long offset, ByteBuffer producers);
 
-        /** @param damaged whether the bytes are there and wrong (P34) */
+        /**
+         * Reports a failed lookup.
+         *
+         * @param damaged whether the lookup failed because the bytes are corrupt (P34)
+         */
         void failed(String detail, boolean damaged);
     }
 
     // ---- changes
 
-    /** Removes everything from {@code offset} on, the epochs that begin there among it (P10). Nothing is staged when this is called. */
+    /**
+     * Removes all records from {@code offset} on, and the epochs that start at or above it (P10). No chunk may be
+     * staged.
+     */
     void truncateTo(long offset, Done done);
 
-    /** Drops everything and begins anew, empty, at {@code offset} (P8). Nothing is staged when this is called. */
+    /** Deletes all records and continues with an empty log at {@code offset} (P8). No chunk may be staged. */
     void resetTo(long offset, Done done);
 
     /**
-     * Moves the start to min(offset, highWatermark), never back (P37); before that, the producers as of there are kept, so that they can be told of without
-     * the records that go (P41). Others may stage meanwhile, but no truncation is asked for.
+     * Advances the log start offset to the lower of {@code offset} and {@code highWatermark}; it never moves back
+     * (P37). The producer state as of the new start is stored first, because it cannot be rebuilt from deleted records
+     * (P41). Chunks may be staged during this change, but no truncation may be requested.
      *
-     * @param durably whether the start is on disk when this is done; else it may fall back with a crash
+     * @param durably whether the new start must be on disk at completion; otherwise a crash may revert it
      */
     void moveStart(long offset, long highWatermark, boolean durably, Done done);
 
-    /** The same, as far as the topic's retention says. */
+    /** Advances the log start offset as {@link #moveStart} does, as far as the topic's retention allows. */
     void retain(long nowMillis, long highWatermark, Done done);
 
     /** Stores the current log start offset on disk (P45). */
     void checkpointStart(Done done);
 
-    /** Durably keeps the producers of a log without records, as of its start. */
+    /** Durably stores the producer state of an empty log, as of its start offset. */
     void keepProducers(ByteBuffer encoded, Done done);
 
-    /** What the written log says about its producers (P41), last seen at the time of the replay. Nothing is staged when this is called. */
+    /**
+     * Rebuilds the producer state from the written log (P41). The producers count as last seen at the time of the
+     * replay. No chunk may be staged.
+     */
     void replayProducers(ProducersDone done);
 
-    /** Recovers a failed log in place, and keeps at least what was reported as written. */
+    /** Recovers a failed log in place, keeping at least everything that was reported as written. */
     void reopen(Done done);
 
-    /** Hears the end of a change. One of both is called, once. */
+    /** Receives the result of a change. Exactly one of the methods is called, once. */
     interface Done {
-        /** @param offset the log's end, from which staging goes on; or its start, if that was to move */
+        /**
+         * Reports success.
+         *
+         * @param offset the log end offset, at which staging continues, or the log start offset if the change was to
+         *     move it
+         */
         void done(long offset);
 
         void failed(LogException.Kind kind, String detail);
     }
 
-    /** Hears the end of a replay. One of both is called, once. */
+    /** Receives the result of a replay. Exactly one of the methods is called, once. */
     interface ProducersDone {
-        /** @param states handed over */
+        /** Delivers the producer state, which the receiver then owns. */
         void replayed(ProducerStates states);
 
         void failed(LogException.Kind kind, String detail);

@@ -7,39 +7,62 @@ import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
 
 /**
- * What a replica has to say to its node. Called on the replica's loop; implementations enqueue, and never call the replica back from inside.
+ * A replica's interface to its node. It is called on the replica's loop. An implementation only enqueues, and never
+ * calls back into the replica.
  */
 public interface ReplicaPort {
-    /** Under which this process is registered; 0 before that. */
+    /** Returns the node epoch of this process, or 0 before it has registered. */
     long brokerEpoch();
 
-    /** The metadata index that every replica of this node has applied; what a replica has seen itself may be newer. */
+    /**
+     * Returns the metadata index that every replica on this node has applied. This replica may have seen a newer one.
+     */
     long metadataIndex();
 
-    /** Grows strictly with every call of any replica of this process; at least 1. */
+    /**
+     * Returns a session number of at least 1, which is higher than any returned before to a replica of this process.
+     */
     long nextSession();
 
-    /** Whom this node's leaders read from the disk for; the same one for every replica. */
+    /**
+     * Returns the tracker of the followers that this node's leaders serve from disk. All replicas share one instance.
+     */
     CatchUps catchUps();
 
-    /** Drops silently what that stream does not carry any more. Takes over the chunks of an append. */
+    /**
+     * Sends a message to a follower, and takes ownership of the chunks of an append. The message is silently dropped if
+     * the stream no longer carries its session.
+     */
     void send(int node, PeerStream stream, ReplicaMessage.ToFollower message);
 
-    /** Answered by {@code Replica.onProposalAnswered}, or never. */
+    /**
+     * Proposes an ISR change to the controller. The result, if one arrives, goes to {@code Replica.onProposalAnswered}.
+     */
     void propose(InSyncProposal proposal);
 
-    /** Somebody knows {@code leaderEpoch}, or newer metadata of it, than this node does (P2). */
+    /**
+     * Signals that another node knows {@code leaderEpoch}, or newer metadata for it, and this node does not yet (P2).
+     */
     void metadataWanted(int leaderEpoch);
 
-    /** Everything below {@code highWatermark} is committed. Once per move, in either role. */
+    /**
+     * Reports that all records below {@code highWatermark} are committed. Called once per advance, on leaders and
+     * followers.
+     */
     void highWatermarkMoved(long highWatermark);
 
-    /** To be told the controller. Said again every second until metadata comes that answers it; it counts only once per epoch. */
+    /**
+     * Sends a resignation to the controller. The replica repeats it every second until the metadata reflects it. It
+     * takes effect only once per epoch.
+     */
     void resign(Resignation resignation);
 
-    /** An invariant broke, or the log is damaged, which is a {@link io.varve.replication.DamageException} and to be told the controller: this replica takes and gives nothing more. Once. */
+    /**
+     * Reports, once, that the replica has stopped because an invariant was violated or its log is damaged. For damage,
+     * the cause is a {@link io.varve.replication.DamageException}, which the node must report to the controller.
+     */
     void failed(InvariantException cause);
 
-    /** {@code Replica.status()} has another role or another epoch. */
+    /** Reports that the role or the epoch in {@code Replica.status()} has changed. */
     void roleChanged(ReplicaStatus now);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a replica stands on: its log, and the node that it speaks to the world through. */
+/** The interfaces through which a replica reaches its log and its node. */
 @NullMarked
 package io.varve.replication.port;
 

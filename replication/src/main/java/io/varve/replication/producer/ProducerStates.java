@@ -49,7 +49,7 @@ public final class ProducerStates {
         if (epoch < state.epoch()) {
             return new SequenceVerdict.Refused(
                     RejectReason.INVALID_PRODUCER_EPOCH,
-                    "producer " + producerId + " has epoch " + state.epoch() + ", the batch has " + epoch);
+                    "producer " + producerId + " has epoch " + state.epoch() + ", but the batch has epoch " + epoch);
         }
         if (epoch > state.epoch()) {
             return baseSequence == 0 ? SequenceVerdict.NEXT : outOfOrder(producerId, epoch, baseSequence, 0);
@@ -65,7 +65,7 @@ public final class ProducerStates {
         return state.isBehind(baseSequence, recordCount)
                 ? new SequenceVerdict.Forgotten("producer " + producerId + ": sequences " + baseSequence + " to "
                         + ProducerState.plus(baseSequence, recordCount - 1)
-                        + " were appended before, the next one is " + state.nextSequence())
+                        + " were already appended; the next sequence is " + state.nextSequence())
                 : outOfOrder(producerId, epoch, baseSequence, state.nextSequence());
     }
 
@@ -180,17 +180,18 @@ public final class ProducerStates {
         try {
             short version = in.getShort();
             if (version != VERSION) {
-                throw new IllegalArgumentException("producer snapshot of version " + version + ", not " + VERSION);
+                throw new IllegalArgumentException("the producer snapshot has version " + version + ", not " + VERSION);
             }
             int producers = in.getInt();
             for (int i = 0; i < producers; i++) {
                 states.decodeProducer(in);
             }
         } catch (BufferUnderflowException e) {
-            throw new IllegalArgumentException("producer snapshot of " + from.remaining() + " bytes is cut short", e);
+            throw new IllegalArgumentException(
+                    "the producer snapshot of " + from.remaining() + " bytes is truncated", e);
         }
         if (in.hasRemaining()) {
-            throw new IllegalArgumentException("producer snapshot has " + in.remaining() + " bytes too many");
+            throw new IllegalArgumentException("the producer snapshot has " + in.remaining() + " extra bytes");
         }
         return states;
     }
@@ -201,7 +202,8 @@ public final class ProducerStates {
         long lastSeenMillis = in.getLong();
         int batches = in.get();
         if (batches < 1 || batches > ProducerState.REMEMBERED) {
-            throw new IllegalArgumentException("producer " + id + " with " + batches + " batches in a snapshot");
+            throw new IllegalArgumentException(
+                    "the producer snapshot lists producer " + id + " with an invalid count of " + batches + " batches");
         }
         for (int i = 0; i < batches; i++) {
             int baseSequence = in.getInt();
@@ -232,12 +234,14 @@ public final class ProducerStates {
     private static SequenceVerdict unknown(long producerId, int baseSequence) {
         return new SequenceVerdict.Refused(
                 RejectReason.UNKNOWN_PRODUCER_ID,
-                "nothing is known of producer " + producerId + ", so its first sequence is 0, not " + baseSequence);
+                "producer " + producerId + " is unknown to this partition, so its first sequence must be 0, not "
+                        + baseSequence);
     }
 
     private static SequenceVerdict outOfOrder(long producerId, short epoch, int baseSequence, int expected) {
         return new SequenceVerdict.Refused(
                 RejectReason.OUT_OF_ORDER_SEQUENCE_NUMBER,
-                "producer " + producerId + " epoch " + epoch + ": sequence " + baseSequence + ", expected " + expected);
+                "producer " + producerId + " epoch " + epoch + ": the batch has sequence " + baseSequence
+                        + ", expected " + expected);
     }
 }

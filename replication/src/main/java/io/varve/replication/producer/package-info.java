@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a log tells of its producers: which batch is the next one, and which came before (P38 to P41). */
+/**
+ * The state of a partition's idempotent producers, which is derived from its log. It decides whether a batch is the
+ * next in sequence, a duplicate or out of order (P38 to P41).
+ */
 @NullMarked
 package io.varve.replication.producer;
 

@@ -3,14 +3,14 @@ package io.varve.replication.protocol;
 
 import java.util.OptionalLong;
 
-/** The nodes as this node's metadata has them at one index. *Immutable.* */
+/** The registered nodes, as of one index of this node's metadata. <i>Immutable.</i> */
 public interface NodeRegistry {
-    /** Of the metadata that this is. */
+    /** Returns the metadata index that this registry reflects. */
     long metadataIndex();
 
-    /** Under which broker epoch a node is registered; empty if it is not. */
+    /** Returns a node's current node epoch, or empty if it is not registered. */
     OptionalLong brokerEpoch(int nodeId);
 
-    /** Whether it is registered, unfenced and not shutting down: whether it may be in an in-sync set (P19, P21). */
+    /** Returns whether the node may be in an ISR: it is registered, unfenced and not shutting down (P19, P21). */
     boolean isEligible(int nodeId);
 }

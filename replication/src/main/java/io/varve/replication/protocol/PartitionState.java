@@ -40,10 +40,11 @@ public record PartitionState(
         isr = List.copyOf(isr);
         elr = List.copyOf(elr);
         if (leaderEpoch < 1 || minIsr < 1) {
-            throw new IllegalArgumentException("leader epoch " + leaderEpoch + " and min " + minIsr + " begin at 1");
+            throw new IllegalArgumentException(
+                    "leader epoch " + leaderEpoch + " and minimum ISR " + minIsr + " must both be at least 1");
         }
         if (leader != 0 && !isr.contains(leader)) {
-            throw new IllegalArgumentException("leader " + leader + " is not in the isr " + isr + " (I14)");
+            throw new IllegalArgumentException("leader " + leader + " is not in the ISR " + isr + " (I14)");
         }
     }
 

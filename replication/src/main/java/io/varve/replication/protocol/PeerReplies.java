@@ -2,12 +2,14 @@
 package io.varve.replication.protocol;
 
 /**
- * Where the answers to a message go: the inbound stream that carried it. Never blocks; what is said after that stream has closed is dropped, for the
- * sessions on it are over (P7). *Confined* to the loop of the replica that was handed it.
+ * The destination of the responses to a message: the inbound stream that carried it. It never blocks. Responses are
+ * dropped once the stream has closed, because its sessions have ended (P7). <i>Confined</i> to the loop of the replica
+ * that received it.
  *
- * <p>An answer may come at any time, long after the message: with progress of the log, with metadata, or as the last word of a replica that is stopped.
- * Where replicas and inbox have loops of their own, the shell hands a replica an object that posts what is said to the inbox's loop, and the batch that
- * was posted is a turn there: {@link io.varve.replication.link.PeerInbox#endOfTurn} follows it, or nothing is written.
+ * <p>A replica may respond long after the message, for example when its log makes progress, when metadata arrives or
+ * when it stops. If the replicas and the inbox run on different loops, the replica receives an implementation that
+ * posts its responses to the inbox's loop. Each posted batch is a turn there, and nothing is written until
+ * {@link io.varve.replication.link.PeerInbox#endOfTurn} is called.
  */
 public interface PeerReplies {
     void reply(ReplicaMessage.ToLeader message);

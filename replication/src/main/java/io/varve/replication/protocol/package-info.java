@@ -1,6 +1,6 @@
 /**
- * What the replicas of a partition say to each other, and what the metadata says to them: the words that leader, follower and peer
- * link share. Pure values; nothing in here decides anything.
+ * The messages that the replicas of a partition exchange, and the partition state that they receive from the metadata.
+ * The leader, the follower and the peer link share these values, which contain no protocol logic.
  */
 @NullMarked
 package io.varve.replication.protocol;

@@ -28,7 +28,7 @@ final class FoundDamage {
     /** Throws what stops the replica, if there is damage and another copy. */
     void giveWay(@Nullable PartitionState state, @Nullable NodeRegistry members) {
         if (detail != null && isElsewhere(state, members)) {
-            throw new DamageException("partition " + partition + ": its copy is damaged: " + detail);
+            throw new DamageException("partition " + partition + ": this replica is damaged: " + detail);
         }
     }
 
@@ -44,6 +44,6 @@ final class FoundDamage {
     String orElse(String otherTrouble) {
         return detail == null
                 ? otherTrouble
-                : "its copy is damaged, and no other one that is in sync is there to take over: " + detail;
+                : "this replica is damaged, and no other in-sync replica is available to take over: " + detail;
     }
 }

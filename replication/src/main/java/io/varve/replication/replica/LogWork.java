@@ -47,11 +47,11 @@ final class LogWork {
     }
 
     void reopen(LongConsumer then, Failure failure) {
-        log.reopen(begin("opening it again", then, failure));
+        log.reopen(begin("reopening the log", then, failure));
     }
 
     void keepProducers(ByteBuffer encoded, LongConsumer then, Failure failure) {
-        log.keepProducers(encoded, begin("keeping the producers", then, failure));
+        log.keepProducers(encoded, begin("storing the producer state", then, failure));
     }
 
     void replayProducers(Consumer<ProducerStates> then, Failure failure) {
@@ -64,7 +64,7 @@ final class LogWork {
 
             @Override
             public void failed(LogException.Kind kind, String detail) {
-                finish(mine, () -> failure.failed("replaying the producers", kind, detail));
+                finish(mine, () -> failure.failed("rebuilding the producer state", kind, detail));
             }
         });
     }

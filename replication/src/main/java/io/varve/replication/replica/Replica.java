@@ -77,7 +77,7 @@ public final class Replica {
         this.port = port;
         long end = log.stagedEndOffset();
         this.lossAtStart = highWatermark > end && settings.durability() == Durability.FLUSHED
-                ? "the log ends at " + end + ", but " + highWatermark + " was committed"
+                ? "the log ends at offset " + end + ", but records up to offset " + highWatermark + " were committed"
                 : "";
         // Retention never went above the true one (P37), so the start may be ahead of an old checkpoint.
         this.checkpointed = Math.min(Math.max(highWatermark, log.logStartOffset()), end);
@@ -233,7 +233,7 @@ public final class Replica {
         } else if (!leader.knowsLatestOffset() && (offset < 0 || offset > leader.highWatermark())) { // P17
             moved.refused(
                     RejectReason.LEADER_NOT_AVAILABLE,
-                    "partition " + name + ": the new leader does not know the end of the committed records yet");
+                    "partition " + name + ": the new leader has not established its high watermark yet");
         } else {
             event(() -> roles.startMoves().trim(offset, leader.highWatermark(), leader.onceReplicated(moved)));
         }
@@ -312,7 +312,7 @@ public final class Replica {
         RejectReason reason = cause instanceof DamageException
                 ? RejectReason.KAFKA_STORAGE_ERROR // another copy takes over, and knows what became of what waits
                 : RejectReason.UNKNOWN_SERVER_ERROR;
-        roles.end(Role.FAILED, reason, "stopped: " + cause.getMessage());
+        roles.end(Role.FAILED, reason, "the replica is stopped: " + cause.getMessage());
         port.failed(
                 cause instanceof InvariantException broken
                         ? broken

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Roles {
     private static final long REOPEN_AGAIN_NANOS = 1_000_000_000L;
-    private static final String OFFLINE = "its log is offline until the node starts again";
+    private static final String OFFLINE = "its log is offline until the node restarts";
 
     private final String name;
     private final ReplicaLog log;
@@ -90,7 +90,7 @@ final class Roles {
 
     void configure(ReplicaSettings changed) {
         if (changed.durability() != settings.durability() || changed.nodeId() != settings.nodeId()) {
-            throw new InvariantException("partition " + name + ": durability and node cannot change");
+            throw new InvariantException("partition " + name + ": the durability and the node id cannot change");
         }
         settings = changed;
         follower.configure(changed);
@@ -115,8 +115,9 @@ final class Roles {
             return;
         }
         if (before != null && next.leaderEpoch() < before.leaderEpoch()) { // I8
-            throw new InvariantException("partition " + name + ": partition epoch " + next.partitionEpoch()
-                    + " has leader epoch " + next.leaderEpoch() + ", before it was " + before.leaderEpoch());
+            throw new InvariantException(
+                    "partition " + name + ": partition epoch " + next.partitionEpoch() + " has leader epoch "
+                            + next.leaderEpoch() + ", but the previous leader epoch was " + before.leaderEpoch());
         }
         members = of;
         follower.metadataIndex(of.metadataIndex());
@@ -195,7 +196,7 @@ final class Roles {
                 > current.leaderEpoch()) { // P2: neither acknowledges nor serves, and its role changes by metadata only
             endLeader(
                     RejectReason.NOT_LEADER_OR_FOLLOWER,
-                    "epoch " + current.leaderEpoch() + " is over, a follower knows epoch " + known);
+                    "leader epoch " + current.leaderEpoch() + " is stale; a follower already knows epoch " + known);
             role = Role.DEPOSED;
             port.metadataWanted(known);
         } else {
@@ -232,7 +233,8 @@ final class Roles {
         PartitionState now = state;
         NodeRegistry of = members;
         if (now == null || of == null) {
-            throw new InvariantException("partition " + name + " is to lead, and no metadata says so");
+            throw new InvariantException(
+                    "partition " + name + " is about to lead without metadata that makes it the leader");
         }
         Leader next =
                 new Leader(leaderParts, settings, follower.highWatermark(), producers.states(), now, of, nowNanos);
@@ -318,7 +320,7 @@ final class Roles {
 
     private void gaveUp(RejectReason reason, String detail) {
         role = Role.RESIGNED;
-        trouble = "resigned from epoch " + leaderEpoch() + ": " + reason + ", " + detail;
+        trouble = "the leader resigned from epoch " + leaderEpoch() + ": " + reason + ", " + detail;
         resignation.gaveUp(
                 leaderEpoch(),
                 reason,
@@ -342,7 +344,7 @@ final class Roles {
 
     private void notReopened(String doing, LogException.Kind kind, String detail) {
         if (kind == LogException.Kind.DAMAGED) {
-            throw new DamageException("partition " + name + ": its log cannot be opened again: " + detail);
+            throw new DamageException("partition " + name + ": its log cannot be reopened: " + detail);
         }
         PartitionState now = state;
         if (role == Role.STARTING) {
@@ -462,16 +464,16 @@ final class Roles {
         if (!trouble.isEmpty()) {
             return trouble;
         }
-        return state == null ? "not led by this node" : why(state);
+        return state == null ? "this node is not the leader" : why(state);
     }
 
     private String why(PartitionState now) {
         if (now.leader() == 0) {
-            return "nobody leads in epoch " + now.leaderEpoch();
+            return "there is no leader in epoch " + now.leaderEpoch();
         }
         return now.leader() == settings.nodeId()
-                ? "epoch " + now.leaderEpoch() + (role == Role.DEPOSED ? " is over" : " begins")
-                : "node " + now.leader() + " leads in epoch " + now.leaderEpoch();
+                ? "leader epoch " + now.leaderEpoch() + (role == Role.DEPOSED ? " has ended" : " is starting")
+                : "node " + now.leader() + " is the leader in epoch " + now.leaderEpoch();
     }
 
     /** Why it is not healthy, empty if it is. */

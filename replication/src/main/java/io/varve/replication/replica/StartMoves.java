@@ -98,11 +98,11 @@ final class StartMoves {
         public void failed(LogException.Kind kind, String detail) {
             moved.refused(
                     kind == LogException.Kind.DISK_FULL ? RejectReason.DISK_FULL : RejectReason.KAFKA_STORAGE_ERROR,
-                    "partition " + name + ": its start was not moved: " + detail);
+                    "partition " + name + ": could not advance the log start offset: " + detail);
             events.accept(() -> {
                 ended(true);
                 if (kind == LogException.Kind.DAMAGED) {
-                    damaged.accept("moving its start failed: " + detail); // P34: the only copy goes on
+                    damaged.accept("could not advance the log start offset: " + detail); // P34: the only copy goes on
                 }
             });
         }

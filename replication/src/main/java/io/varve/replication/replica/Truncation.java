@@ -109,8 +109,9 @@ final class Truncation {
     /** P41: on disk before the first append, or a restart would know less than the leader. */
     private void take(ByteBuffer encoded) {
         if (log.logStartOffset() != log.stagedEndOffset()) {
-            throw new InvariantException("partition " + name + ": producers came for a log with records from "
-                    + log.logStartOffset() + " to " + log.stagedEndOffset());
+            throw new InvariantException(
+                    "partition " + name + ": producer state arrived for a log that already has records from "
+                            + log.logStartOffset() + " to " + log.stagedEndOffset());
         }
         producers.shipped(encoded);
         work.keepProducers(encoded, start -> producersTaken = true, unreadable);

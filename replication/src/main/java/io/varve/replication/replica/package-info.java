@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * One replica of one partition as a pure core: its log, its high watermark, its producers, and the role that the metadata gives it. Leader and follower
- * are parts of it; what they share, and how one becomes the other, is decided here.
+ * One replica of a partition, as a pure core: its log, its high watermark, its producer state and the role that the
+ * metadata assigns to it. This package owns the state that the leader and the follower share, and the transitions
+ * between the roles.
  */
 @NullMarked
 package io.varve.replication.replica;

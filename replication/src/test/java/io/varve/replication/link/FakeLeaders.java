@@ -104,7 +104,7 @@ final class FakeLeaders {
         } else if (answer.session() == leader.session && answer instanceof ReplicaMessage.Nack) {
             leader.heardNack = true;
         }
-        if (answer instanceof ReplicaMessage.Nack nack && nack.detail().contains("wait for the link")) {
+        if (answer instanceof ReplicaMessage.Nack nack && nack.detail().contains("queued for the link")) {
             leader.refusedSession = Math.max(leader.refusedSession, answer.session());
             busy++;
         }

@@ -115,7 +115,7 @@ class ProducerStatesTest {
         }
         ByteBuffer longer =
                 ByteBuffer.allocate(bytes.limit() + 1).put(bytes.duplicate()).rewind();
-        assertThatThrownBy(() -> ProducerStates.decode(longer)).hasMessageContaining("too many");
+        assertThatThrownBy(() -> ProducerStates.decode(longer)).hasMessageContaining("extra bytes");
         ByteBuffer other = states.encode().putShort(0, (short) 9);
         assertThatThrownBy(() -> ProducerStates.decode(other)).hasMessageContaining("version 9");
     }

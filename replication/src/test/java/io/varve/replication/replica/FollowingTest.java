@@ -197,7 +197,7 @@ class FollowingTest {
             rig.open(3, 2, 1);
             rig.truncate(3, 2, 1, 2);
             assertThat(rig.replica.status().role()).isEqualTo(Role.FAILED);
-            assertThat(rig.said).anySatisfy(said -> assertThat(said).contains("truncation to 2", "below 4"));
+            assertThat(rig.said).anySatisfy(said -> assertThat(said).contains("truncation to offset 2", "below 4"));
             rig.open(3, 2, 2);
             assertThat(rig.nack().code()).isEqualTo(NackCode.STORAGE_ERROR);
             rig.metadata(2, 3);

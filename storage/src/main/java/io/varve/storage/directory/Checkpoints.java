@@ -134,7 +134,7 @@ final class Checkpoints {
         if (LogException.of("checkpoint", failure).kind() != Kind.DISK_FULL || !files.exists(ballast)) {
             return false;
         }
-        LOG.warn("{}: the disk is full, the ballast goes", path);
+        LOG.warn("{}: the disk is full; deleting the ballast file to make room", path);
         files.delete(ballast);
         ballastGone = true;
         return true;

@@ -33,7 +33,7 @@ public final class DirectoryCheck {
     public static void check(FileStore files, Path path, StorageCheck check) throws LogException {
         try {
             if (!files.isDirectory(path)) {
-                throw new LogException(Kind.NOT_FORMATTED, path + " is no directory");
+                throw new LogException(Kind.NOT_FORMATTED, path + " is not a directory");
             }
             boolean whole = files.exists(path.resolve(MetaFile.NAME)) || files.isDirectory(path.resolve("logs"));
             if (whole) {
@@ -42,7 +42,7 @@ public final class DirectoryCheck {
                 new LogCheck(files, path, null, null, check).run();
             }
         } catch (IOException e) {
-            throw LogException.of(path + ": reading it", e);
+            throw LogException.of(path + ": reading", e);
         }
     }
 
@@ -51,7 +51,7 @@ public final class DirectoryCheck {
             MetaFile.read(files, path);
             check.read(0, 0);
         } catch (LogException e) {
-            String remedy = "the node does not start; restore the file, or replace the disk as a lost one";
+            String remedy = "the node cannot start; restore the file, or treat the disk as lost and replace it";
             found(MetaFile.NAME, Severity.DAMAGED, String.valueOf(e.getMessage()), remedy);
         }
         Catalogue catalogue = Catalogue.inspect(files, path.resolve("catalogue"));
@@ -61,7 +61,7 @@ public final class DirectoryCheck {
         // damage.
         boolean interrupted =
                 catalogue.hasOnlyHoles() && ids.size() == catalogue.ids().size();
-        shared("catalogue", catalogue.damaged() && !interrupted, "the next start takes up the logs that are there");
+        shared("catalogue", catalogue.damaged() && !interrupted, "the next start rebuilds it from the log directories");
         if (interrupted) {
             found(
                     "catalogue",
@@ -70,11 +70,11 @@ public final class DirectoryCheck {
                     "the next start rewrites the file");
         }
         EpochFile epochs = EpochFile.inspect(files, path.resolve("epochs"));
-        shared("epochs", epochs.damaged(), "the next start builds them from the batches");
+        shared("epochs", epochs.damaged(), "the next start rebuilds the leader epochs from the batches");
         @Nullable
         Map<LogId, Checkpoint> checkpoints = new Checkpoints(files, path).read().orElse(null);
         boolean wanted = checkpoints == null && !catalogue.ids().isEmpty();
-        shared("checkpoints", wanted, "the next start checks every last segment in full");
+        shared("checkpoints", wanted, "the next start checks the last segment of every log in full");
         for (LogId id : ids) {
             Checkpoint checkpoint = checkpoints == null ? null : checkpoints.getOrDefault(id, Checkpoint.NONE);
             var chain = epochs.damaged() || epochs.chain(id).entries().isEmpty() ? null : epochs.chain(id);
@@ -85,7 +85,7 @@ public final class DirectoryCheck {
     private void shared(String name, boolean damaged, String remedy) {
         check.read(0, 0);
         if (damaged) {
-            found(name, Severity.REBUILT, "is damaged or lost", remedy);
+            found(name, Severity.REBUILT, "the file is damaged or missing", remedy);
         }
     }
 
@@ -93,14 +93,18 @@ public final class DirectoryCheck {
         for (String name : files.list(path.resolve("logs"))) {
             try {
                 if (ids.add(LogId.parse(name))) {
-                    found("logs/" + name, Severity.NOTE, "the catalogue has no entry", "the next start takes it up");
+                    found(
+                            "logs/" + name,
+                            Severity.NOTE,
+                            "the catalogue has no entry for this log",
+                            "the next start adds it to the catalogue");
                 }
             } catch (IllegalArgumentException notALog) {
                 found(
                         "logs/" + name,
                         Severity.NOTE,
-                        "is no log that is in use",
-                        "it was set aside, or is on its way out");
+                        "this is not an active log",
+                        "it was moved aside or is being deleted");
             }
         }
     }

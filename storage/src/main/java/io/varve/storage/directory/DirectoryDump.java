@@ -62,7 +62,7 @@ public final class DirectoryDump {
         try {
             return MetaFile.read(files, directory).directoryId();
         } catch (LogException e) {
-            LOG.warn("{}; records that only the journal has cannot be read", e.getMessage());
+            LOG.warn("{}; records that are only in the journal cannot be read", e.getMessage());
             return new UUID(0, 0);
         }
     }

@@ -30,7 +30,7 @@ final class DirectoryLock {
         try {
             lock.close();
         } catch (IOException e) {
-            LOG.warn("giving the lock back failed: {}", e.toString());
+            LOG.warn("could not release the directory lock: {}", e.toString());
         }
     }
 }

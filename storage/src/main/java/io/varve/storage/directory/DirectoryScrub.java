@@ -41,7 +41,7 @@ final class DirectoryScrub {
 
     private void note(String name, boolean intact) {
         if (!intact) {
-            LOG.warn("{}: was damaged, and is written anew", path.resolve(name));
+            LOG.warn("{} was damaged and has been rewritten", path.resolve(name));
             damaged.add(name);
         }
     }

@@ -232,7 +232,7 @@ final class EntryFile implements AutoCloseable {
     private void write(List<ByteBuffer> payloads) throws IOException {
         StoreFile open = file;
         if (flushFailed || open == null) {
-            throw new IOException(path + " is closed or failed before");
+            throw new IOException(path + " is closed or has already failed");
         }
         ByteBuffer bytes = ByteBuffer.allocate(payloads.size() * entryBytes);
         int index = count;

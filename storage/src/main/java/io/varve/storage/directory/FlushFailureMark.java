@@ -38,7 +38,7 @@ final class FlushFailureMark {
                 files.open(path, Mode.REPLACE).close();
                 return;
             } catch (IOException e) {
-                LOG.warn("{}: {}, attempt {} of {}", path, e.toString(), attempt, ATTEMPTS);
+                LOG.warn("could not create {}: {} (attempt {} of {})", path, e.toString(), attempt, ATTEMPTS);
             }
         }
     }

@@ -41,7 +41,7 @@ final class LogFolders {
     /** Finishes what a crash interrupted, and returns the logs that the catalogue does not know: it lost them, for a folder comes after its entry. */
     List<LogId> settle(Catalogue catalogue) throws IOException {
         if (!files.isDirectory(logs)) {
-            throw new LogException(Kind.FOREIGN, logs + " is no directory");
+            throw new LogException(Kind.FOREIGN, logs + " is not a directory");
         }
         List<LogId> known = catalogue.ids();
         List<LogId> adopted = new ArrayList<>();
@@ -55,12 +55,12 @@ final class LogFolders {
                 continue;
             }
             if (!files.isDirectory(logs.resolve(name))) {
-                throw new LogException(Kind.FOREIGN, logs.resolve(name) + " is no directory");
+                throw new LogException(Kind.FOREIGN, logs.resolve(name) + " is not a directory");
             }
             if (catalogue.wentBefore(id.get())) {
                 delete(id.get());
             } else if (!known.contains(id.get())) {
-                LOG.warn("log {}: the catalogue has lost it; taken up again", id.get());
+                LOG.warn("log {}: missing from the catalogue; adding it again", id.get());
                 adopted.add(id.get());
             }
         }
@@ -126,7 +126,7 @@ final class LogFolders {
                 }
             }
         } catch (IOException e) {
-            throw LogException.of(logs + ": deleting what was set aside", e);
+            throw LogException.of(logs + ": deleting logs that were moved aside", e);
         }
         return count;
     }

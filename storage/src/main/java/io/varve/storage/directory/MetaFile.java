@@ -40,7 +40,7 @@ final class MetaFile {
             ByteBuffer bytes = SmallFile.readRaw(files, path);
             return parse(path, StandardCharsets.US_ASCII.decode(bytes).toString());
         } catch (IOException e) {
-            throw LogException.of(path + ": reading it", e);
+            throw LogException.of(path + ": reading", e);
         }
     }
 
@@ -64,19 +64,21 @@ final class MetaFile {
         try {
             properties.load(new StringReader(whole));
         } catch (IllegalArgumentException e) { // an escape that nobody wrote
-            throw new LogException(Kind.DAMAGED, path + " is damaged; it says whose directory this is", e);
+            throw new LogException(
+                    Kind.DAMAGED, path + " is damaged, so the cluster and node of this directory are unknown", e);
         }
         String version = properties.getProperty("version", "");
         // before the CRC: a newer version may have another one
         if (version.matches("[0-9]{1,9}") && Integer.parseInt(version) > DirectoryIdentity.FORMAT_VERSION) {
             throw new LogException(
                     Kind.FOREIGN,
-                    path + " has format version " + version + ", this program knows versions up to "
+                    path + " has format version " + version + ", but this release supports versions up to "
                             + DirectoryIdentity.FORMAT_VERSION);
         }
         int crcAt = whole.indexOf(CRC_LINE);
         if (crcAt < 0 || !whole.equals(whole.substring(0, crcAt) + CRC_LINE + crc(whole.substring(0, crcAt)) + "\n")) {
-            throw new LogException(Kind.DAMAGED, path + " is damaged; it says whose directory this is");
+            throw new LogException(
+                    Kind.DAMAGED, path + " is damaged, so the cluster and node of this directory are unknown");
         }
         return new DirectoryIdentity(
                 DirectoryIdentity.parseId(properties.getProperty("cluster.id", "")),

@@ -19,7 +19,7 @@ public final class NewDirectory {
                 boolean ours = name.equals("raft") || name.equals("lost+found") || name.endsWith(".tmp");
                 if (!ours && !name.equals("catalogue") && !name.equals("epochs") && !name.equals("logs")) {
                     throw new LogException(
-                            Kind.FOREIGN, path + " is not empty: it holds " + name + "; nothing was changed");
+                            Kind.FOREIGN, path + " is not empty: it contains " + name + "; nothing was changed");
                 }
             }
             files.createDirectories(path.resolve("logs"));
@@ -31,7 +31,7 @@ public final class NewDirectory {
                 files.forceDirectory(parent);
             }
         } catch (IOException e) {
-            throw LogException.of(path + ": format", e);
+            throw LogException.of(path + ": formatting", e);
         }
     }
 

@@ -111,7 +111,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     private void recover() throws IOException {
         Optional<Map<LogId, Checkpoint>> found = checkpoints.read();
         if (found.isEmpty() && !catalogue.ids().isEmpty()) {
-            LOG.warn("{}: no checkpoints, every log's last segment is checked in full", path);
+            LOG.warn("{}: no checkpoints were found; checking the last segment of every log in full", path);
         }
         closedCleanly = cleanStop.take() && found.isPresent();
         journal.forgetFound(closedCleanly);
@@ -216,7 +216,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     private static LogException onItsWayOut(LogId id) {
-        return new LogException(Kind.CLOSED, "log " + id + " is on its way out, its files are not gone yet");
+        return new LogException(Kind.CLOSED, "log " + id + " is being removed, and its files still exist");
     }
 
     @Override
@@ -234,7 +234,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         requireOpen();
         SegmentedLog damaged = logs.get(id);
         if (damaged == null) {
-            throw new LogException(Kind.CLOSED, "log " + id + " is not here");
+            throw new LogException(Kind.CLOSED, "log " + id + " does not exist in this directory");
         }
         try {
             await(damaged.abandon());
@@ -247,7 +247,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
             checkpoint();
             return fresh;
         } catch (IOException e) {
-            throw failed("starting log " + id + " afresh", e);
+            throw failed("recreating log " + id, e);
         }
     }
 
@@ -266,7 +266,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
                 return intact;
             });
         } catch (IOException e) {
-            throw failed("looking at its files", e);
+            throw failed("checking its shared files", e);
         }
     }
 
@@ -355,7 +355,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         try {
             return files.freeBytes(path);
         } catch (IOException e) {
-            throw LogException.of(path + ": asking for free space", e);
+            throw LogException.of(path + ": reading the free space", e);
         }
     }
 

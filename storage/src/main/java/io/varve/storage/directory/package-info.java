@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The inside of a data directory: its lock, its identity, the files that all logs share, and the set of logs. Only {@code OpenDirectory}, {@code NewDirectory}
- * and {@code DirectoryCheck} are seen from outside, by {@code DataDirectory} and {@code StorageCheck}.
+ * The implementation of a storage directory: its lock, its identity, the files that all logs share, and the set of
+ * logs. Other modules use it through {@code DataDirectory} and {@code StorageCheck}; {@code varve debug} also uses
+ * {@code DirectoryDump}.
  */
 @NullMarked
 package io.varve.storage.directory;

@@ -124,7 +124,7 @@ public final class SmallFile {
         String text = UTF_8.decode(readRaw(files, path)).toString();
         String lines = text.substring(0, Math.max(0, text.lastIndexOf(CRC_KEY)));
         if (!text.equals(lines + CRC_KEY + crc(lines) + "\n")) {
-            throw new DamagedException("its CRC is wrong");
+            throw new DamagedException("its CRC does not match");
         }
         Map<String, String> values = new TreeMap<>();
         lines.lines().forEach(line -> {
@@ -132,7 +132,8 @@ public final class SmallFile {
             values.put(line.substring(0, Math.max(equals, 0)), line.substring(equals + 1));
         });
         if (!VERSION.equals(values.remove("version"))) {
-            throw new DamagedException("its version is not " + VERSION + ", which is what this software knows");
+            throw new DamagedException(
+                    "its version is not " + VERSION + ", the only version that this release supports");
         }
         return Optional.of(values);
     }

@@ -6,37 +6,43 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * An open file. Reads may run beside each other and beside one writer.
+ * An open file.
  *
- * <p><i>thread-safe</i> for reads, one writer at a time
+ * <p><i>Thread-safe</i> for reads, which may run concurrently with each other and with one writer.
  */
 public interface StoreFile extends Closeable {
     long size() throws IOException;
 
     /**
-     * Writes from {@code at} on, gathering {@code count} buffers from index {@code first}. May write less than all of them, as the kernel does; the
-     * buffers' positions tell.
+     * Writes {@code count} buffers, starting with index {@code first}, at file position {@code at}. Like the system
+     * call, it may write only a part; the buffers' positions show how much.
      *
-     * @return bytes written
+     * @return the number of bytes written
      */
     long write(ByteBuffer[] buffers, int first, int count, long at) throws IOException;
 
-    /** Fills {@code into} from {@code at} on as far as the file goes; returns the bytes read, 0 at or beyond the end. */
+    /**
+     * Fills {@code into} from file position {@code at}, up to the end of the file. Returns the number of bytes read,
+     * which is 0 at or beyond the end.
+     */
     int read(ByteBuffer into, long at) throws IOException;
 
-    /** Makes the contents durable, and the size with them (fdatasync). After a failure nothing is known about what is on disk (P36). */
+    /** Makes the contents and the size durable (fdatasync). After a failure, the contents on disk are unknown (P36). */
     void force() throws IOException;
 
-    /** Cuts the file to {@code size} bytes; durable after the next {@link #force}. */
+    /** Truncates the file to {@code size} bytes. The change is durable after the next {@link #force}. */
     void truncate(long size) throws IOException;
 
-    /** False after {@link #close}, and after an interrupt of a thread that was reading or writing: the JDK closes the file then. */
+    /**
+     * Returns false after {@link #close}, and after a thread was interrupted during a read or write, because the JDK
+     * then closes the file.
+     */
     boolean isOpen();
 
     @Override
     void close() throws IOException;
 
-    /** Writes the whole of {@code source} at {@code at}. */
+    /** Writes all remaining bytes of {@code source} at file position {@code at}. */
     default void writeFully(ByteBuffer source, long at) throws IOException {
         ByteBuffer[] one = {source};
         long next = at;

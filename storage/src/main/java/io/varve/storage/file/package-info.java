@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * The file system as the log sees it: a port and its real side. Depends on nothing.
- */
+/** The file system interface that the log uses, and its implementation on real files. */
 @NullMarked
 package io.varve.storage.file;
 

@@ -236,7 +236,7 @@ public final class Journal {
         try {
             turn.ended(outcome, cause);
         } catch (Throwable e) {
-            LOG.error("log {}: its turn of the journal ended badly", turn.id(), e);
+            LOG.error("log {}: the completion of its journal write failed", turn.id(), e);
         }
     }
 
@@ -278,7 +278,7 @@ public final class Journal {
     private boolean writeGroup(List<GroupFormat.Entry> entries, List<ByteBuffer> batches, boolean mustHaveRoom)
             throws IOException {
         if (!usable) {
-            throw new LogException(Kind.IO, directory + ": its flush has failed before");
+            throw new LogException(Kind.IO, directory + ": an earlier flush has failed");
         }
         long bytes = GroupFormat.ENTRIES_AT + (long) entries.size() * GroupFormat.ENTRY_BYTES;
         for (ByteBuffer batch : batches) {
@@ -408,7 +408,7 @@ public final class Journal {
             file.freeing(false);
             if (failure != null) { // a log that has failed, perhaps for want of space: its batches stay until it was
                 // reopened
-                LOG.warn("{}: still needed: {}", file.path(), failure.getMessage());
+                LOG.warn("{} cannot be reused yet: {}", file.path(), failure.getMessage());
                 return;
             }
             file.becomesUnneeded();
@@ -438,7 +438,8 @@ public final class Journal {
                 }
             }
         } catch (IOException e) {
-            LogException cause = LogException.of("journal: cut of log " + id + " at " + offset, e);
+            LogException cause =
+                    LogException.of("journal: recording the truncation of log " + id + " at offset " + offset, e);
             if (cause.kind() != Kind.DISK_FULL) {
                 offline(cause);
             }

@@ -72,7 +72,7 @@ final class JournalScan {
         while (previous >= floor && !damaged) {
             Group group = groups.get(previous);
             if (group == null) {
-                LOG.error("the journal's group {} is damaged, {} are needed", previous, floor);
+                LOG.error("journal group {} is damaged, and all groups from {} on are needed", previous, floor);
                 damaged = true;
             } else {
                 chain.push(group);

@@ -61,7 +61,7 @@ final class BatchFinder {
         IndexEntry entry = floor(segment, file, offset);
         HeaderWalk walk = walk(segment, file, entry, offset);
         if (walk.problem() != null && entry.position() > 0) {
-            LOG.warn("{}: an index entry points to no batch: {}", segment, walk.problem());
+            LOG.warn("{}: an index entry does not point to a batch: {}", segment, walk.problem());
             rebuild(segment, file);
             walk = walk(segment, file, start(segment), offset);
         }
@@ -164,7 +164,7 @@ final class BatchFinder {
                 segment.index().seal(walk.offset(), (int) walk.position(), builder.newestTimestamp());
             }
         } catch (IOException e) { // a full disk, perhaps: the walk from the start answers, too
-            LOG.warn("{}: its index was not built: {}", segment, e.toString());
+            LOG.warn("{}: could not build its index: {}", segment, e.toString());
             segment.index().distrust();
         } finally {
             segment.index().endRebuild();

@@ -94,7 +94,11 @@ final class BatchRun {
 
     private void next(Segment done) throws IOException {
         if (offset != done.endOffset()) {
-            throw damaged(done, offset, position, "the segment ends here, the next one begins at " + done.endOffset());
+            throw damaged(
+                    done,
+                    offset,
+                    position,
+                    "the segment ends here, but the next segment begins at offset " + done.endOffset());
         }
         index++;
         position = 0;

@@ -19,12 +19,12 @@ final class BatchVerdict {
         }
         long baseOffset = BatchHeader.baseOffset(b, at);
         if (baseOffset != expectedOffset) {
-            return "batch at offset " + baseOffset + ", expected " + expectedOffset;
+            return "found a batch at offset " + baseOffset + ", expected " + expectedOffset;
         }
         int epoch = BatchHeader.partitionLeaderEpoch(b, at);
         if (!chain.agrees(baseOffset, BatchHeader.nextOffset(b, at), epoch)) {
-            return "batch [" + baseOffset + ", " + BatchHeader.nextOffset(b, at) + ") of epoch " + epoch
-                    + ", the epoch chain is " + chain;
+            return "batch [" + baseOffset + ", " + BatchHeader.nextOffset(b, at) + ") has leader epoch " + epoch
+                    + ", which does not match the epoch chain " + chain;
         }
         return null;
     }

@@ -61,8 +61,8 @@ final class ColdReads {
         if (offset < state.offsets.start() || offset > written) {
             throw new LogException(
                     Kind.OUT_OF_RANGE,
-                    "log " + state.id + ": offset " + offset + " is not in [" + state.offsets.start() + ", " + written
-                            + "]");
+                    "log " + state.id + ": offset " + offset + " is outside the range [" + state.offsets.start() + ", "
+                            + written + "]");
         }
         if (offset >= end) {
             return Unpooled.EMPTY_BUFFER;
@@ -125,7 +125,7 @@ final class ColdReads {
                                 segment,
                                 walk.offset(),
                                 walk.position(),
-                                "it ends at offset " + walk.nextOffset() + ", the log at " + written);
+                                "the segment ends at offset " + walk.nextOffset() + ", but the log ends at " + written);
                     }
                     if (walk.nextOffset() > end) {
                         return end;
@@ -186,7 +186,7 @@ final class ColdReads {
         int index = segments.floorIndex(offset);
         if (index < 0) {
             throw new LogException(
-                    Kind.OUT_OF_RANGE, "log " + state.id + ": offset " + offset + " was deleted meanwhile");
+                    Kind.OUT_OF_RANGE, "log " + state.id + ": offset " + offset + " was deleted during the read");
         }
         return segments.all().get(index);
     }

@@ -51,8 +51,8 @@ final class CompactionFile {
         } else {
             mark = CompactionMark.NONE.withHorizon(state.offsets.writtenEnd());
             LOG.warn(
-                    "log {}: {} is damaged; a follower that ends below offset {} begins anew, and the next pass"
-                            + " compacts everything",
+                    "log {}: {} is damaged; a follower whose log ends below offset {} will be reset, and the"
+                            + " next compaction pass covers the whole log",
                     state.id,
                     path,
                     state.offsets.writtenEnd());

@@ -30,7 +30,7 @@ final class DamageMark {
                 SmallFile.read(files, path, MAGIC).filter(bytes -> bytes.remaining() >= Long.BYTES);
         return Optional.of(content.map(bytes -> new Damage(
                         bytes.getLong(), StandardCharsets.UTF_8.decode(bytes).toString()))
-                .orElseGet(() -> new Damage(0, path + " says so, and cannot be read itself")));
+                .orElseGet(() -> new Damage(0, path + " marks the log as damaged, but its details cannot be read")));
     }
 
     /** Durable when it returns; nothing is written for a log that has no files. */

@@ -34,8 +34,8 @@ public final class EpochChain {
     public EpochChain with(EpochEntry next) {
         EpochChain kept = cutAt(next.startOffset());
         if (next.leaderEpoch() <= kept.lastEpoch()) {
-            throw new IllegalArgumentException(
-                    "epoch " + next.leaderEpoch() + " from " + next.startOffset() + " on does not follow " + kept);
+            throw new IllegalArgumentException("epoch " + next.leaderEpoch() + " starting at offset "
+                    + next.startOffset() + " cannot follow " + kept);
         }
         List<EpochEntry> longer = new ArrayList<>(kept.entries);
         longer.add(next);

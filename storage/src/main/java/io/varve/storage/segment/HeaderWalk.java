@@ -49,17 +49,17 @@ final class HeaderWalk {
         load();
         long available = limit - position;
         if (block.limit() - at() < BatchHeader.SIZE_BYTES) {
-            return refuse(available + " bytes are no header");
+            return refuse(available + " bytes are too few for a batch header");
         }
         long size = (long) block.getInt(at() + BatchHeader.LENGTH_AT) + BatchHeader.PREFIX_BYTES;
         if (BatchHeader.magic(block, at()) != BatchHeader.MAGIC || size < BatchHeader.SIZE_BYTES) {
-            return refuse("no header");
+            return refuse("no valid batch header was found");
         }
         if (size > available) {
-            return refuse("a batch of " + size + " bytes, " + available + " are there");
+            return refuse("a batch declares " + size + " bytes, but " + available + " remain");
         }
         if (BatchHeader.baseOffset(block, at()) != offset || BatchHeader.lastOffsetDelta(block, at()) < 0) {
-            return refuse("a batch at offset " + BatchHeader.baseOffset(block, at()) + ", expected " + offset);
+            return refuse("found a batch at offset " + BatchHeader.baseOffset(block, at()) + ", expected " + offset);
         }
         sizeBytes = (int) size;
         return true;

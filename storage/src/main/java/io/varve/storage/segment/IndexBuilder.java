@@ -49,7 +49,7 @@ final class IndexBuilder {
             try {
                 segment.index().add(new IndexEntry(offset, (int) position, newestTimestamp));
             } catch (IOException e) {
-                LOG.warn("{}: index entries lost, reads will take longer: {}", segment, e.toString());
+                LOG.warn("{}: could not write index entries, so reads will be slower: {}", segment, e.toString());
             }
         }
         newestTimestamp = Math.max(newestTimestamp, maxTimestamp);

@@ -57,7 +57,8 @@ final class JournalFill {
         }
         for (Piece piece : missing) {
             if (piece.baseOffset() != offset) {
-                damage = "the log ends at " + offset + ", the journal goes on at " + piece.baseOffset();
+                damage = "the log ends at offset " + offset + ", but the journal continues at offset "
+                        + piece.baseOffset();
                 break;
             }
             if (!copy(piece, into, index)) {
@@ -81,7 +82,7 @@ final class JournalFill {
             if (problem == null
                     && (BatchHeader.crc(batch, 0) != piece.crc()
                             || BatchHeader.sizeInBytes(batch, 0) != piece.sizeBytes())) {
-                problem = "another batch stands there"; // of an earlier life of the file
+                problem = "the journal has a different batch at this position"; // of an earlier life of the file
             }
             if (problem != null) {
                 if (piece.proven()) {

@@ -54,14 +54,16 @@ final class LogChanges {
         }
         if (offset < start) {
             throw new LogException(
-                    Kind.OUT_OF_RANGE, "log " + state.id + ": truncation to " + offset + ", it begins at " + start);
+                    Kind.OUT_OF_RANGE,
+                    "log " + state.id + ": cannot truncate to offset " + offset + ", because the log start offset is "
+                            + start);
         }
         Segments before = state.segments();
         int index = before.floorIndex(offset);
         Segment segment = before.all().get(index);
         HeaderWalk at = reads.in(segment, (s, file) -> reads.finder().find(s, file, offset));
         long end = Math.max(at.offset(), start);
-        LOG.info("log {}: truncated to {}, it ended at {}", state.id, end, written);
+        LOG.info("log {}: truncated to {}; the log end offset was {}", state.id, end, written);
         // a batch that reaches below the log's start cannot stay without its end, nor the log end below its start
         int keep = at.offset() < end ? 0 : index + 1;
         forgetJournaled(at.offset());
@@ -93,8 +95,8 @@ final class LogChanges {
 
     void requireNothingStaged(String what) {
         if (writer.work().chunkBytes() > 0) {
-            throw new IllegalStateException(
-                    "log " + state.id + ": " + what + " while " + writer.work().chunkBytes() + " bytes are staged");
+            throw new IllegalStateException("log " + state.id + ": " + what + " was requested while "
+                    + writer.work().chunkBytes() + " bytes are staged");
         }
     }
 
@@ -123,7 +125,7 @@ final class LogChanges {
         try {
             state.cutEpochs(end);
         } catch (IOException e) {
-            String doing = "forgetting epochs from " + end;
+            String doing = "removing leader epochs from offset " + end;
             LogException cause = LogException.of("log " + state.id + ": " + doing, e);
             throw cause.kind() == Kind.IO ? writer.offline(doing, e) : cause;
         }
@@ -145,10 +147,10 @@ final class LogChanges {
         state.health.requireUsable();
         requireNothingStaged("reset to " + offset);
         if (offset < 0) {
-            throw new IllegalArgumentException("log " + state.id + ": reset to " + offset);
+            throw new IllegalArgumentException("log " + state.id + ": cannot reset to offset " + offset);
         }
         LOG.info(
-                "log {}: begins anew at {}, it was [{}, {})",
+                "log {}: reset to offset {}; it contained offsets [{}, {})",
                 state.id,
                 offset,
                 state.offsets.start(),
@@ -212,7 +214,7 @@ final class LogChanges {
             }
             gone.addAll(all.subList(0, count));
             state.publish(state.segments().withoutFirst(count));
-            LOG.info("log {}: {} segments below {} deleted", state.id, count, start);
+            LOG.info("log {}: deleted {} segments below offset {}", state.id, count, start);
             // removing a large file takes a while, and nobody waits for it
             state.home.ioPool().execute(Step.DELETE, this::deleteGone);
         }
@@ -232,7 +234,7 @@ final class LogChanges {
         try {
             removeGone();
         } catch (IOException e) {
-            LOG.warn("log {}: deleting old segments failed, the next start does it: {}", state.id, e.toString());
+            LOG.warn("log {}: could not delete old segments; the next start deletes them: {}", state.id, e.toString());
         }
     }
 
@@ -264,7 +266,7 @@ final class LogChanges {
             throw writer.offline("recovery", e);
         }
         if (recovered.damage() == null && recovered.endOffset() < written) {
-            Damage lost = new Damage(recovered.endOffset(), "the log was written to " + written);
+            Damage lost = new Damage(recovered.endOffset(), "records had been written up to offset " + written);
             recovered = recovered.damagedBy(lost);
         }
         if (recovered.damage() == null) {
@@ -281,7 +283,7 @@ final class LogChanges {
         if (known.isReset()) {
             state.offsets.resetEnds();
         }
-        LOG.info("log {}: reopened, it ends at {}", state.id, recovered.endOffset());
+        LOG.info("log {}: reopened; the log end offset is {}", state.id, recovered.endOffset());
         state.health.reopened();
         writer.work().accept();
         writer.tellProgress();

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogCheck {
     private static final String COPIED =
-            "with other replicas the node copies it anew when it runs; else restore the file";
-    private static final String BUILT = "built anew at the next start, or by the scrub";
+            "start the node, which rebuilds the replica if other replicas exist; otherwise restore the file";
+    private static final String BUILT = "the next start or the scrub rebuilds it";
 
     private final FileStore files;
     private final Path log;
@@ -67,7 +67,11 @@ public final class LogCheck {
         }
         long end = ends(bases);
         if (checkpoint != null && !checkpoint.isReset() && end < durableEnd()) {
-            damaged(log, -1, end, "ends at offset " + end + ", it was durable to " + durableEnd());
+            damaged(
+                    log,
+                    -1,
+                    end,
+                    "the log ends at offset " + end + ", but it was durable up to offset " + durableEnd());
         }
     }
 
@@ -91,9 +95,12 @@ public final class LogCheck {
             }
             long end = snapshot.getAsLong();
             if (checkpoint != null && end > 0 && end == checkpoint.logStartOffset()) {
-                damaged(path, -1, end, "cannot be read, and " + ProducerSnapshots.IRREPLACEABLE);
+                damaged(path, -1, end, "the producer snapshot cannot be read, and " + ProducerSnapshots.IRREPLACEABLE);
             } else {
-                rebuilt(path, "cannot be read", "an older one and a longer replay give the same");
+                rebuilt(
+                        path,
+                        "the producer snapshot cannot be read",
+                        "the producer state is rebuilt from an older snapshot and a longer replay");
             }
         } else if (!segment && !index && !name.equals(DamageMark.NAME)) {
             check.found(new Finding(
@@ -101,8 +108,8 @@ public final class LogCheck {
                     Severity.NOTE,
                     -1,
                     -1,
-                    "is no file of a log, or was not finished",
-                    "it is ignored"));
+                    "the file does not belong to a log or is incomplete",
+                    "the node ignores it"));
         }
     }
 
@@ -118,7 +125,11 @@ public final class LogCheck {
             return next;
         }
         if (checkpoint != null && bases.get(0) > next) {
-            damaged(log, -1, next, "the first segment begins at " + bases.get(0) + ", the log at " + next);
+            damaged(
+                    log,
+                    -1,
+                    next,
+                    "the first segment begins at offset " + bases.get(0) + ", but the log start offset is " + next);
         }
         for (int i = 0; i < bases.size(); i++) {
             boolean last = i + 1 == bases.size();
@@ -149,7 +160,8 @@ public final class LogCheck {
                             segment.path(),
                             scan.position(),
                             scan.offset(),
-                            "ends at offset " + scan.offset() + ", the next segment begins at " + until);
+                            "the segment ends at offset " + scan.offset() + ", but the next segment begins at "
+                                    + until);
                 }
                 index(segment, scan.offset(), size, until >= 0 && problem == null);
                 return until >= 0 ? until : scan.offset();
@@ -159,10 +171,10 @@ public final class LogCheck {
 
     private void torn(Segment segment, long size, BatchScan scan, String problem) throws IOException {
         String what = scan.onlyZerosFollow()
-                ? (size - scan.position()) + " zero bytes at the end"
+                ? "the segment ends with " + (size - scan.position()) + " zero bytes"
                 : "the end is torn: " + problem;
         check.found(new Finding(
-                segment.path(), Severity.NOTE, scan.position(), scan.offset(), what, "the next start cuts it"));
+                segment.path(), Severity.NOTE, scan.position(), scan.offset(), what, "the next start truncates it"));
     }
 
     private void index(Segment segment, long endOffset, long size, boolean sealed) throws IOException {

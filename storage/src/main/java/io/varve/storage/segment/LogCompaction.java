@@ -167,7 +167,7 @@ final class LogCompaction implements CompactionPass {
             }
         } catch (InvalidBatchException unreadable) {
             LOG.warn(
-                    "log {}: the batch at {} stays as it is, its records cannot be read: {}",
+                    "log {}: the batch at offset {} is not compacted, because its records cannot be read: {}",
                     state.id,
                     BatchHeader.baseOffset(batch, at),
                     unreadable.getMessage());
@@ -217,7 +217,7 @@ final class LogCompaction implements CompactionPass {
         GroupRewrite done = rewrite;
         Segment next = rewritten;
         if (done == null) {
-            throw new IllegalStateException("nothing to swap");
+            throw new IllegalStateException("there is no compacted segment to swap in");
         }
         if (next != null && !isInPlace(done, next)) {
             return;
@@ -253,7 +253,7 @@ final class LogCompaction implements CompactionPass {
             }
             case OVERTAKEN ->
                 throw new LogException(
-                        Kind.OUT_OF_RANGE, "log " + state.id + ": it was cut or deleted while it was compacted");
+                        Kind.OUT_OF_RANGE, "log " + state.id + " was truncated or deleted during compaction");
             case DONE ->
                 reads.briefly(next, (segment, file) -> {
                     reads.finder().rebuild(segment, file);
@@ -275,8 +275,7 @@ final class LogCompaction implements CompactionPass {
         CompactionMark.Pass pass = new CompactionMark.Pass(endOffset, nowMillis);
         long retentionMillis = state.settings().compaction().deleteRetentionMillis();
         if (!state.compaction.passed(cuts, pass, firstTombstone, retentionMillis)) {
-            throw new LogException(
-                    Kind.OUT_OF_RANGE, "log " + state.id + ": it was cut or began anew while it was compacted");
+            throw new LogException(Kind.OUT_OF_RANGE, "log " + state.id + " was truncated or reset during compaction");
         }
         phase = Phase.DONE;
         LOG.debug("log {}: compacted: {}", state.id, report());
@@ -322,7 +321,10 @@ final class LogCompaction implements CompactionPass {
         try {
             unfinished.close();
         } catch (IOException e) {
-            LOG.warn("log {}: {}; the next start removes it", state.id, e.toString());
+            LOG.warn(
+                    "log {}: could not delete an unfinished compacted segment: {}; the next start removes it",
+                    state.id,
+                    e.toString());
         } finally {
             state.compacting.set(false);
         }

@@ -69,7 +69,7 @@ final class LogHealth {
         }
         LogException known = failure;
         if (known != null) {
-            throw new LogException(Kind.CLOSED, "log " + id + " has failed before: " + known.getMessage());
+            throw new LogException(Kind.CLOSED, "log " + id + " has already failed: " + known.getMessage());
         }
     }
 

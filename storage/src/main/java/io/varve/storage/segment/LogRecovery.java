@@ -117,7 +117,11 @@ final class LogRecovery {
             return new Recovered(
                     new Segments(segments), known.cutAt(end), logStart, end, Math.min(highWatermark, end), null);
         } catch (DamagedLogException e) {
-            LOG.error("log {}: damaged at offset {}: {}; nothing was cut", id, e.damage.offset(), e.damage.detail());
+            LOG.error(
+                    "log {}: damaged at offset {}: {}; nothing was truncated",
+                    id,
+                    e.damage.offset(),
+                    e.damage.detail());
             mark(e.damage);
             return damagedBy(e.damage, logStart);
         }
@@ -138,7 +142,7 @@ final class LogRecovery {
     }
 
     private Recovered finishReset(long offset) throws IOException {
-        LOG.info("log {}: its reset to {} was interrupted, what is left of its files goes", id, offset);
+        LOG.info("log {}: its reset to offset {} was interrupted; deleting its remaining files", id, offset);
         home.filesGone(id);
         if (chain != null && !chain.entries().isEmpty()) {
             home.epochsCut(id, 0);
@@ -167,17 +171,19 @@ final class LogRecovery {
         long durableEnd = checkpoint == null ? logStart : checkpoint.recoveryPoint();
         if (bases.isEmpty()) {
             if (durableEnd > logStart) {
-                throw new DamagedLogException(logStart, "no segment, the log was durable to " + durableEnd);
+                throw new DamagedLogException(
+                        logStart, "the log has no segment, but it was durable up to offset " + durableEnd);
             }
             for (Piece piece : home.journal().found(id)) { // the name of a segment is durable before its first batch
                 if (piece.baseOffset() >= logStart) {
-                    throw new DamagedLogException(logStart, "no segment, the journal has offset " + piece.baseOffset());
+                    throw new DamagedLogException(
+                            logStart, "the log has no segment, but the journal has offset " + piece.baseOffset());
                 }
             }
             return logStart;
         }
         if (bases.get(0) > logStart) {
-            throw new DamagedLogException(logStart, "the first segment begins at " + bases.get(0));
+            throw new DamagedLogException(logStart, "the first segment begins at offset " + bases.get(0));
         }
         long lastBase = bases.get(bases.size() - 1);
         boolean chainLost = chain != null && chain.entries().isEmpty() && durableEnd > bases.get(0);
@@ -210,7 +216,7 @@ final class LogRecovery {
                 segment.publish(endOffset, size, newest[0]);
                 return segment;
             }
-            LOG.info("log {}: building the index of segment {} anew", id, base);
+            LOG.info("log {}: rebuilding the index of segment {}", id, base);
             IndexBuilder builder = new IndexBuilder(segment, settings.indexIntervalBytes());
             HeaderWalk walk = builder.walkAll(file, size);
             if (walk.problem() != null || walk.offset() != endOffset) {
@@ -223,7 +229,7 @@ final class LogRecovery {
             try {
                 segment.index().seal(endOffset, (int) size, builder.newestTimestamp());
             } catch (IOException e) { // only a hint, and a full disk must not keep the log from being read (P36)
-                LOG.warn("{}: its index was not completed, the next start tries again: {}", segment, e.toString());
+                LOG.warn("{}: could not complete its index; the next start tries again: {}", segment, e.toString());
             }
             segment.publish(endOffset, size, builder.newestTimestamp());
             return segment;
@@ -240,11 +246,13 @@ final class LogRecovery {
             if (walk.problem() != null || walk.offset() != recoveryPoint) {
                 String why = walk.problem() != null
                         ? walk.problem()
-                        : walk.position() == size ? "the file ends here" : "a batch goes on to " + walk.nextOffset();
+                        : walk.position() == size
+                                ? "the file ends here"
+                                : "a batch extends to offset " + walk.nextOffset();
                 throw new DamagedLogException(
                         walk.offset(),
                         segment.path() + " at byte " + walk.position() + " of " + size + ": " + why
-                                + "; the log was durable to " + recoveryPoint);
+                                + "; the log was durable up to offset " + recoveryPoint);
             }
             checkLastDurable(segment, file, walk, known);
             try (BatchScan scan =
@@ -259,7 +267,8 @@ final class LogRecovery {
                 chain = journal.chain();
                 requireWhole(journal);
                 if (filled) {
-                    LOG.info("log {}: offsets {} to {} came from the journal", id, scan.offset(), journal.offset());
+                    LOG.info(
+                            "log {}: recovered offsets {} to {} from the journal", id, scan.offset(), journal.offset());
                 } else if (scan.problem() != null) {
                     cut(segment, file, size, scan);
                 }
@@ -282,7 +291,7 @@ final class LogRecovery {
     private void requireWhole(JournalFill journal) throws DamagedLogException {
         String damage = journal.damage();
         if (damage == null && home.journal().foundDamaged()) {
-            damage = "a part of the journal is lost, and perhaps flushed batches of this log";
+            damage = "part of the journal is lost, which may include flushed batches of this log";
         }
         if (damage != null) {
             throw new DamagedLogException(journal.offset(), damage);
@@ -329,14 +338,15 @@ final class LogRecovery {
                             + "; the high watermark was " + highWatermark);
         }
         if (scan.onlyZerosFollow()) {
-            LOG.info("log {}: ends at offset {}; {} zero bytes cut", id, scan.offset(), size - scan.position());
+            LOG.info("log {}: ends at offset {}; truncated {} zero bytes", id, scan.offset(), size - scan.position());
         } else {
             HeaderWalk rest = new HeaderWalk(file, scan.position(), size, scan.offset());
             while (rest.next()) {
                 rest.step();
             }
             LOG.warn(
-                    "log {}: cut at offset {}, it seemed to go on to offset {}; bytes {} to {} of segment {} are gone: {}",
+                    "log {}: truncated at offset {}, although batch headers continued to offset {}; removed"
+                            + " bytes {} to {} of segment {}: {}",
                     id,
                     scan.offset(),
                     rest.offset(),
@@ -350,7 +360,7 @@ final class LogRecovery {
 
     /** The epochs that the batch headers tell: surely below the recovery point, as far as they make sense above it. */
     private EpochChain chainOfBatches(List<Long> bases, long recoveryPoint) throws IOException, DamagedLogException {
-        LOG.warn("log {}: building its epoch chain from its batches", id);
+        LOG.warn("log {}: rebuilding its leader epochs from its batches", id);
         EpochChain built = EpochChain.EMPTY;
         for (long base : bases) {
             Segment segment = new Segment(files, directory, base);
@@ -364,7 +374,7 @@ final class LogRecovery {
                     if (epoch < built.lastEpoch()) {
                         throw new DamagedLogException(
                                 walk.offset(),
-                                segment.path() + ": epoch " + epoch + " after epoch " + built.lastEpoch());
+                                segment.path() + ": leader epoch " + epoch + " follows epoch " + built.lastEpoch());
                     }
                     if (epoch > built.lastEpoch()) {
                         built = built.with(new EpochEntry(epoch, walk.offset()));

@@ -72,7 +72,7 @@ final class LogScrub {
             reads.finder().verifyTimes(segment, file);
             return false;
         }
-        LOG.warn("{}: its index is damaged, building it anew", segment);
+        LOG.warn("{}: its index is damaged; rebuilding it", segment);
         reads.finder().rebuild(segment, file);
         return true;
     }

@@ -276,7 +276,10 @@ final class LogWriter implements Runnable, Journal.Turn {
         try {
             segment.index().seal(segment.endOffset(), (int) segment.sizeBytes(), segment.newestTimestamp());
         } catch (IOException e) {
-            LOG.warn("{}: its index was not completed and will be built when opened: {}", segment, e.toString());
+            LOG.warn(
+                    "{}: could not complete its index, which will be rebuilt when the segment is opened: {}",
+                    segment,
+                    e.toString());
         }
         full.close();
         active = null;
@@ -311,7 +314,11 @@ final class LogWriter implements Runnable, Journal.Turn {
         try {
             flush();
         } catch (IOException | RuntimeException e) {
-            LOG.warn("log {}: flushed only to {}: {}", state.id, state.offsets.segmentFlushedEnd(), e.toString());
+            LOG.warn(
+                    "log {}: could flush only up to offset {}: {}",
+                    state.id,
+                    state.offsets.segmentFlushedEnd(),
+                    e.toString());
         }
     }
 
@@ -344,7 +351,7 @@ final class LogWriter implements Runnable, Journal.Turn {
         try {
             state.home.epochBegan(state.id, epoch);
         } catch (Throwable e) {
-            fail("epoch " + epoch.leaderEpoch() + " at " + epoch.startOffset(), e);
+            fail("starting leader epoch " + epoch.leaderEpoch() + " at offset " + epoch.startOffset(), e);
         }
     }
 
@@ -381,7 +388,7 @@ final class LogWriter implements Runnable, Journal.Turn {
             return;
         }
         LogException cause = asStorageException(doing, e);
-        String said = "log %s: failed, written to %d, flushed to %d: %s"
+        String said = "log %s: failed after writing up to offset %d and flushing up to offset %d: %s"
                 .formatted(state.id, state.offsets.writtenEnd(), state.offsets.flushedEnd(), cause.getMessage());
         if (state.home.failure().filter(known -> known == cause).isPresent()) {
             LOG.debug(said); // the directory has said so, and thousands of logs go with it
@@ -424,7 +431,7 @@ final class LogWriter implements Runnable, Journal.Turn {
         try {
             writer.segment().index().writePending();
         } catch (IOException e) {
-            LOG.warn("{}: index entries lost, reads will take longer: {}", writer.segment(), e.toString());
+            LOG.warn("{}: could not write index entries, so reads will be slower: {}", writer.segment(), e.toString());
         }
         closeActive();
     }

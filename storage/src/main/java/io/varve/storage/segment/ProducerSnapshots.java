@@ -25,7 +25,7 @@ final class ProducerSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerSnapshots.class);
     private static final long MAGIC = 0x5652_5650_524f_4431L; // VRVPROD1
 
-    static final String IRREPLACEABLE = "the batches that it was made of are gone";
+    static final String IRREPLACEABLE = "the batches needed to rebuild it have been deleted";
 
     private final LogState state;
     private final FileStore files;
@@ -48,7 +48,7 @@ final class ProducerSnapshots {
                 return Optional.of(
                         new ProducerSnapshot(end, content.get().slice().asReadOnlyBuffer()));
             }
-            LOG.warn("log {}: the producer snapshot at {} is damaged and not used", state.id, end);
+            LOG.warn("log {}: the producer snapshot at offset {} is damaged and is ignored", state.id, end);
         }
         return Optional.empty();
     }
@@ -121,7 +121,8 @@ final class ProducerSnapshots {
         for (long end : ends()) {
             if (end > keptUpTo && !isIntact(files, path(end))) {
                 LOG.warn(
-                        "log {}: the producer snapshot at {} is damaged, it is deleted: an older one and a longer replay give the same",
+                        "log {}: deleting the damaged producer snapshot at offset {}; the producer state can be"
+                                + " rebuilt from an older snapshot and a longer replay",
                         state.id,
                         end);
                 delete(end);

@@ -115,7 +115,7 @@ final class Segment {
 
     private synchronized StoreFile acquire(boolean lasting) throws IOException {
         if (deleted) {
-            throw new LogException(Kind.OUT_OF_RANGE, path() + " was deleted meanwhile");
+            throw new LogException(Kind.OUT_OF_RANGE, path() + " has been deleted");
         }
         StoreFile open = file;
         if (open == null || !open.isOpen()) {

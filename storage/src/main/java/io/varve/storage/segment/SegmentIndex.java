@@ -212,7 +212,7 @@ final class SegmentIndex {
             }
         }
         if (problems.isEmpty() && sealed && !isIntact(endOffset, sizeBytes)) {
-            problems.add(new Problem(offsets().path(), false, "is not complete"));
+            problems.add(new Problem(offsets().path(), false, "the index is incomplete"));
         }
         return problems;
     }

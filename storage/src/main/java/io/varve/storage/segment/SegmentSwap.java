@@ -109,7 +109,7 @@ final class SegmentSwap {
             next.rename(place);
             files.forceDirectory(state.directory);
         } catch (IOException e) {
-            throw writer.offline("replacing " + first + " by its compacted form", e);
+            throw writer.offline("replacing " + first + " with its compacted segment", e);
         }
     }
 
@@ -118,7 +118,7 @@ final class SegmentSwap {
             try {
                 segment.release();
             } catch (IOException e) {
-                LOG.warn("{}: closing what was compacted failed: {}", segment, e.toString());
+                LOG.warn("{}: could not close the segment after compaction: {}", segment, e.toString());
             }
         }
     }
@@ -144,6 +144,6 @@ final class SegmentSwap {
         FlushFailedException.forceDirectory(files, directory);
         files.rename(directory.resolve(swap), directory.resolve(SegmentNames.of(base, SegmentNames.LOG)));
         FlushFailedException.forceDirectory(files, directory);
-        LOG.info("{}: the replacement of segments {} to {} was interrupted and is finished", directory, base, end);
+        LOG.info("{}: completing the interrupted replacement of segments {} to {}", directory, base, end);
     }
 }

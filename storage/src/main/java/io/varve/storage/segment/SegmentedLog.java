@@ -108,7 +108,8 @@ public final class SegmentedLog implements PartitionLog {
         }
         long expected = state.offsets.stagedEnd();
         if (chunk.baseOffset() != expected) { // I9
-            throw new IllegalStateException("log " + state.id + ": " + chunk + " staged, the log ends at " + expected);
+            throw new IllegalStateException(
+                    "log " + state.id + ": " + chunk + " was staged, but the log ends at " + expected);
         }
         chunk.makeReadOnly();
         if (chunk.leaderEpoch() != state.chain().lastEpoch()) {
@@ -125,14 +126,14 @@ public final class SegmentedLog implements PartitionLog {
     @Override
     public void assignEpoch(int leaderEpoch, long startOffset) {
         if (startOffset != state.offsets.stagedEnd()) {
-            throw new IllegalStateException("log " + state.id + ": epoch " + leaderEpoch + " from " + startOffset
-                    + " on, the log ends at " + state.offsets.stagedEnd());
+            throw new IllegalStateException("log " + state.id + ": epoch " + leaderEpoch + " cannot start at offset "
+                    + startOffset + ", because the log ends at " + state.offsets.stagedEnd());
         }
         if (leaderEpoch == state.chain().lastEpoch()) {
             return;
         }
         if (leaderEpoch < state.chain().lastEpoch()) { // I8
-            throw new IllegalStateException("log " + state.id + ": epoch " + leaderEpoch + " after epoch "
+            throw new IllegalStateException("log " + state.id + ": epoch " + leaderEpoch + " cannot follow epoch "
                     + state.chain().lastEpoch());
         }
         EpochEntry entry = new EpochEntry(leaderEpoch, startOffset);

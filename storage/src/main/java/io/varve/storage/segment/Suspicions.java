@@ -54,7 +54,7 @@ final class Suspicions {
             reads.in(reads.segmentOf(offset), (segment, file) -> wrongAt(segment, file, offset))
                     .ifPresent(this::found);
         } catch (LogException e) { // a disk that cannot be read now says nothing about what is on it
-            LOG.warn("log {}: looking again at offset {} failed: {}", state.id, offset, e.getMessage());
+            LOG.warn("log {}: could not check offset {} again for damage: {}", state.id, offset, e.getMessage());
         }
     }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * One partition's log as a row of segments: writing, reading, recovery, retention. {@code SegmentedLog} and its {@code LogHome} are seen by the
- * package {@code directory}, nothing by anybody else.
+ * A partition's log as a sequence of segment files: writing, reading, recovery, retention and compaction. The
+ * {@code directory} package uses it through {@code SegmentedLog} and {@code LogHome}. It is internal to the storage
+ * module.
  */
 @NullMarked
 package io.varve.storage.segment;

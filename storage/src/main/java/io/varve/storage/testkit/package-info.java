@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A file system in memory that fails on demand, for tests of this and other modules. Depends on the port only.
+ * An in-memory file system with fault injection, for the tests of this and other modules. It depends only on the file
+ * system interface.
  */
 @NullMarked
 package io.varve.storage.testkit;

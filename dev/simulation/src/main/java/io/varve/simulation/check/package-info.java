@@ -1,6 +1,7 @@
 /**
- * What must always hold, as classes that look at the whole cluster after events: a truth of what was committed and
- * acknowledged, a mirror of every log, and one class for each invariant. Nothing here changes what it looks at.
+ * The invariants of the cluster, one class each, which are checked after simulated events. The checks compare the
+ * cluster with a record of what was committed and acknowledged, and with a mirror of every log. They never modify the
+ * state that they inspect.
  */
 @NullMarked
 package io.varve.simulation.check;

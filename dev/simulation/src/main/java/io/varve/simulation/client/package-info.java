@@ -1,6 +1,6 @@
 /**
- * Simulated programs on hosts of their own: producers around the real producer core, consumers, administrators; and what
- * they say to a node, as messages.
+ * Simulated clients, each on its own host: producers that run the real producer core, consumers, group members and
+ * operators. The package also defines the messages that they exchange with a node.
  */
 @NullMarked
 package io.varve.simulation.client;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Time, chance, network, clocks, the ideal log of the controller, and plans of faults. Everything here is confined to the
- * one thread that runs a simulation, and depends on nothing but the seed.
+ * The simulation engine: virtual time, random numbers, the network, clocks, an idealized metadata log, and fault plans.
+ * Everything here is confined to the thread that runs the simulation, and its behaviour depends only on the seed.
  */
 @NullMarked
 package io.varve.simulation.engine;

@@ -1,6 +1,6 @@
 /**
- * A whole node of the cluster in the simulated world: the real cores and the real log, on a simulated disk, network and clock. What a node's threads do in
- * production, events of one loop do here.
+ * A simulated node: the real cores and the real log on a simulated disk, network and clock. Work that a production node
+ * spreads over its threads runs here as events of a single loop.
  */
 @NullMarked
 package io.varve.simulation.node;

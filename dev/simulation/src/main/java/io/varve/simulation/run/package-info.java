@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Runs seeds: the program behind {@code dev/sim}, its statistics, and the search for a smaller failing schedule. */
+/**
+ * The program behind {@code dev/sim}. It runs seeds, collects statistics, and shrinks a failing fault schedule to a
+ * smaller one.
+ */
 @NullMarked
 package io.varve.simulation.run;
 
