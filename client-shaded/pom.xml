@@ -10,7 +10,7 @@
 
   <artifactId>varve-client-shaded</artifactId>
   <name>Varve: client for any application</name>
-  <description>The client with gRPC, Netty and protobuf under names of its own, beside any other version of them.</description>
+  <description>The Java client with relocated copies of gRPC, Netty and protobuf, which do not conflict with other versions.</description>
 
   <properties>
     <own>io.varve.shaded</own>

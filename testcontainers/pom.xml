@@ -10,7 +10,7 @@
 
   <artifactId>varve-testcontainers</artifactId>
   <name>Varve: module for Testcontainers</name>
-  <description>A node in a container, for a test.</description>
+  <description>A Testcontainers module that runs a Varve node.</description>
 
   <dependencies>
     <dependency>

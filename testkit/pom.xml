@@ -10,7 +10,7 @@
 
   <artifactId>varve-testkit</artifactId>
   <name>Varve: test kit</name>
-  <description>Real nodes for JUnit 5, and a producer and a consumer that need none.</description>
+  <description>A JUnit 5 extension that runs real nodes, and a mock producer and consumer.</description>
 
   <dependencies>
     <dependency>

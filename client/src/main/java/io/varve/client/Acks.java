@@ -1,13 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
-/** When a producer hears that its records were taken. */
+/** When the leader acknowledges a producer's records. Corresponds to Kafka's {@code acks} setting. */
 public enum Acks {
-    /** Never, unless they are refused: a send is complete once it has been handed to the connection. */
+    /**
+     * {@code acks=0}: the leader sends no acknowledgement. A send completes when the record has been handed to the
+     * connection. If the leader rejects the record, the producer only logs a warning.
+     */
     NONE("0"),
-    /** When the leader has them, on disk or in the page cache by the topic's durability. May still be lost with it. */
+    /**
+     * {@code acks=1}: the leader acknowledges a record once it has stored it, on disk or in the page cache according to
+     * the topic's {@code durability}. The record can be lost if the leader fails.
+     */
     LEADER("1"),
-    /** When they are committed: {@code min.insync.replicas} nodes have them. The default. */
+    /**
+     * {@code acks=all}: the leader acknowledges a record once it is committed, which means that at least
+     * {@code min.insync.replicas} replicas have stored it. This is the default.
+     */
     ALL("all");
 
     private final String text;
@@ -17,9 +26,9 @@ public enum Acks {
     }
 
     /**
-     * Reads Kafka's spellings {@code 0}, {@code 1}, {@code all} and {@code -1}.
+     * Parses one of Kafka's values: {@code 0}, {@code 1}, {@code all} or {@code -1}.
      *
-     * @throws IllegalArgumentException for anything else, naming what is allowed
+     * @throws IllegalArgumentException for any other text
      */
     public static Acks parse(String text) {
         return switch (text) {
@@ -30,7 +39,7 @@ public enum Acks {
         };
     }
 
-    /** The spelling that {@link #parse} reads. */
+    /** Returns {@code 0}, {@code 1} or {@code all}, which {@link #parse} accepts. */
     @Override
     public String toString() {
         return text;

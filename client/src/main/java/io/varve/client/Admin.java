@@ -7,77 +7,100 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Looks after topics and shows the cluster. Every call ends within the client's request timeout; failures complete the
- * future with a {@link VarveException}. Calls that change nothing are retried inside while the failure may pass, those
- * that change something only as long as nothing can have happened. Futures complete on a thread of the client, never on
- * one that does I/O. <i>Thread-safe.</i>
+ * The administrative client, which manages topics and inspects the cluster. Obtain it from {@link VarveClient#admin}.
+ *
+ * <p>Operations are asynchronous and bounded by the client's request timeout. A failure completes the future
+ * exceptionally with a {@link VarveException}. The client retries a read-only operation after any retriable error. It
+ * retries an operation that changes something only if the failed attempt cannot have been applied, or if repeating it
+ * is harmless. Futures complete on the client's callback thread, never on an I/O thread.
+ *
+ * <p><i>Thread-safe.</i>
  */
 public interface Admin {
-    /** Completes when the topic has leaders and takes records; fails if it could not be created. */
+    /**
+     * Creates a topic. The future completes when the partitions have leaders and accept records. It fails if the topic
+     * cannot be created, for example with {@link io.varve.client.errors.TopicExistsException}.
+     */
     CompletableFuture<CreateTopicResult> createTopic(NewTopic topic);
 
-    /** One result for each topic, in the same order; some may have failed. */
+    /**
+     * Creates several topics and returns one result per topic, in the same order. Each result reports its own failure.
+     */
     CompletableFuture<List<CreateTopicResult>> createTopics(List<NewTopic> topics);
 
-    /** Checks everything that {@link #createTopics} would, and changes nothing. */
+    /** Runs the checks of {@link #createTopics} without creating anything. */
     CompletableFuture<List<CreateTopicResult>> validateTopics(List<NewTopic> topics);
 
-    /** Completes when the name is free again; fails if the topic could not be deleted. */
+    /**
+     * Deletes a topic and its records. The future completes when the name can be used again, and fails if the topic
+     * cannot be deleted.
+     */
     CompletableFuture<Void> deleteTopic(String name);
 
-    /** One result for each name, in the same order; some may have failed. */
+    /**
+     * Deletes several topics and returns one result per name, in the same order. Each result reports its own failure.
+     */
     CompletableFuture<List<DeleteTopicResult>> deleteTopics(List<String> names);
 
     /**
-     * Deletes the records before an offset, for good; an offset above the high watermark means that one. One result for each
-     * partition, in the order of the map; some may have failed.
+     * Permanently deletes the records before the given offset of each partition. An offset above the high watermark is
+     * treated as the high watermark. Returns one result per partition, in the map's iteration order. Each result
+     * reports its own failure.
+     *
+     * @throws IllegalArgumentException if an offset is negative
      */
     CompletableFuture<List<DeleteRecordsResult>> deleteRecords(Map<TopicPartition, Long> beforeOffsets);
 
     /**
-     * Gives a topic more partitions, so that there are {@code total}. Records with keys may go to other partitions from then on:
-     * those of one key are in order only up to there.
+     * Increases the number of partitions of a topic to {@code total}. A key may map to a different partition
+     * afterwards, so records with the same key are not ordered across the change.
      */
     default CompletableFuture<Void> createPartitions(String topic, int total) {
         throw new UnsupportedOperationException(
-                "createPartitions is not something that this implementation of Admin can do:"
-                        + " VarveClient.admin() makes one that can");
+                "createPartitions is not supported by this implementation of Admin: use VarveClient.admin()");
     }
 
-    /** All topics ordered by name, without internal ones such as {@code __consumer_offsets}. */
+    /** Lists the topics, ordered by name. Internal topics such as {@code __consumer_offsets} are omitted. */
     CompletableFuture<List<TopicListing>> listTopics();
 
+    /** Lists the topics, ordered by name, including the internal topics if {@code includeInternal} is true. */
     CompletableFuture<List<TopicListing>> listTopics(boolean includeInternal);
 
-    /** Fails if the topic is not there. */
+    /** Describes a topic. The future fails if the topic does not exist. */
     CompletableFuture<TopicDescription> describeTopic(String name);
 
-    /** One description for each name, in the same order; some may carry an error. */
+    /** Describes several topics, in the same order as the names. Each description reports its own failure. */
     CompletableFuture<List<TopicDescription>> describeTopics(Collection<String> names);
 
+    /** Returns the cluster id, the active controller and the nodes. */
     CompletableFuture<ClusterDescription> describeCluster();
 
-    /** Health, quorum, nodes and partitions, for operators. */
+    /** Returns the operations for cluster health, the metadata quorum, nodes, partitions and leader elections. */
     AdminCluster cluster();
 
-    /** Where replicas live. */
+    /** Returns the operations for reassigning replicas and decommissioning nodes. */
     default AdminPlacement placement() {
         throw new UnsupportedOperationException(
-                "placement is not something that this implementation of Admin can do: VarveClient.admin() makes one that can");
+                "placement is not supported by this implementation of Admin: use VarveClient.admin()");
     }
 
-    /** Configs of topics, settings of nodes. */
+    /** Returns the operations for topic configs and node settings. */
     AdminConfigs configs();
 
-    /** Groups of consumers and their positions. */
+    /** Returns the operations for consumer groups and their committed offsets. */
     default AdminGroups groups() {
         throw new UnsupportedOperationException(
-                "groups is not something that this implementation of Admin can do: VarveClient.admin() makes one that can");
+                "groups is not supported by this implementation of Admin: use VarveClient.admin()");
     }
 
-    /** Of the node that answers. */
+    /** Returns the version, features and limits of the node that answers the request. */
     CompletableFuture<ServerInfo> serverInfo();
 
-    /** Turns positions into offsets; fails if any one of them does. {@link Start#NONE} is not a position. */
+    /**
+     * Looks up the earliest offset, the latest offset or the offset for a timestamp in each partition. The future fails
+     * if any lookup fails.
+     *
+     * @throws IllegalArgumentException if a position is {@link Start#NONE}
+     */
     CompletableFuture<Map<TopicPartition, ListedOffset>> listOffsets(Map<TopicPartition, Start> positions);
 }

@@ -16,185 +16,214 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * The cluster for operators and their tools: its health, quorum and nodes, and the replicas of partitions. Failures and
- * threads are as with {@link Admin}. <i>Thread-safe.</i>
+ * Administrative operations for cluster health, the metadata quorum, nodes and the replicas of partitions. Obtain an
+ * instance from {@link Admin#cluster}. {@link Admin} describes failures, retries and threads. <i>Thread-safe.</i>
  */
 public interface AdminCluster {
-    /** Whether all is well, and if not, what is wrong and what to do. */
+    /** Returns the health of the cluster, with each current problem and the suggested next step. */
     default CompletableFuture<ClusterHealth> describeHealth() {
         throw unsupported("describeHealth");
     }
 
-    /** The quorum that keeps the metadata. */
+    /** Describes the metadata quorum: its leader, its members and their lag. */
     default CompletableFuture<QuorumDescription> describeMetadataQuorum() {
         throw unsupported("describeMetadataQuorum");
     }
 
-    /** All nodes that are registered, ordered by id. */
+    /** Describes all registered nodes, ordered by id. */
     default CompletableFuture<List<NodeDescription>> describeNodes() {
         throw unsupported("describeNodes");
     }
 
-    /** Ordered by topic and number. A topic of the query that is not there is among the errors. */
+    /**
+     * Lists the partitions that match a query, ordered by topic and partition number. A topic that the query names but
+     * that does not exist is reported in {@link Listed#errors}.
+     */
     default CompletableFuture<Listed<PartitionListing>> findPartitions(PartitionQuery query) {
         throw unsupported("findPartitions");
     }
 
-    /** How far each replica of a partition is, as its leader sees it. Fails if there is no such partition. */
+    /**
+     * Describes the replication progress of each replica of a partition, as seen by its leader. The future fails if the
+     * partition does not exist.
+     */
     default CompletableFuture<ReplicationDescription> describeReplication(TopicPartition partition) {
         throw unsupported("describeReplication");
     }
 
     /**
-     * Makes the first replica the leader again, wherever another one leads and the first is in sync. Loses no record. One
-     * result for each partition that was led by another; some may have failed.
+     * Runs a preferred leader election for every partition whose preferred leader (its first replica) is in the ISR but
+     * is not the leader. No records are lost. Returns one result for each partition that another node was leading. Each
+     * result reports its own failure.
      */
     default CompletableFuture<List<ElectionResult>> electPreferredLeaders() {
         throw unsupported("electPreferredLeaders");
     }
 
-    /** The same for these partitions. One result for each, in the same order; some may have failed. */
+    /**
+     * Runs a preferred leader election for the given partitions and returns one result per partition, in the same
+     * order. Each result reports its own failure.
+     */
     default CompletableFuture<List<ElectionResult>> electPreferredLeaders(Collection<TopicPartition> partitions) {
         throw unsupported("electPreferredLeaders");
     }
 
     /**
-     * Makes other replicas the leaders, which must be in sync. Loses no record. One result for each partition, in the order
-     * of the map; some may have failed.
+     * Transfers the leadership of partitions to the given replicas, which must be in the ISR. No records are lost.
+     * Returns one result per partition, in the map's iteration order. Each result reports its own failure.
      *
-     * @param leaders ids of the nodes that are to lead
+     * @param leaders the node id of the new leader of each partition
      */
     default CompletableFuture<List<ElectionResult>> transferLeaders(Map<TopicPartition, Integer> leaders) {
         throw unsupported("transferLeaders");
     }
 
-    /** Asks the replicas of a partition without a leader what they have. Fails with ELECTION_NOT_NEEDED if it has a leader. */
+    /**
+     * Inspects the replicas of an offline partition and reports what electing each of them would lose. Nothing is
+     * changed. The future fails with the reason {@code ELECTION_NOT_NEEDED} if the partition has a leader.
+     */
     default CompletableFuture<RecoveryPlan> planRecovery(TopicPartition partition) {
         throw unsupported("planRecovery");
     }
 
     /**
-     * Runs an unclean election, which <b>may lose acknowledged records permanently</b>. Fails with INVALID_UPDATE_VERSION if the
-     * partition or the node's log has changed since the plan, and with ELIGIBLE_LEADERS_NOT_AVAILABLE if the node cannot lead.
+     * Runs an unclean leader election, which <b>may lose acknowledged records permanently</b>. The future fails with
+     * the reason {@code INVALID_UPDATE_VERSION} if the partition or the node's log has changed since the plan was made,
+     * and with {@code ELIGIBLE_LEADERS_NOT_AVAILABLE} if the node cannot become the leader.
      *
+     * @param plan a plan from {@link #planRecovery}
      * @param nodeId the node that becomes the leader
      */
     default CompletableFuture<Void> recoverPartition(RecoveryPlan plan, int nodeId) {
         throw unsupported("recoverPartition");
     }
 
-    /** The first 10,000 data-loss notices that no operator has acknowledged, ordered by topic and partition. */
+    /** Lists the first 10,000 data-loss notices that no operator has acknowledged, ordered by topic and partition. */
     default CompletableFuture<List<DataLossNotice>> listDataLoss() {
         throw unsupported("listDataLoss");
     }
 
-    /** Removes the data-loss notices of up to 1000 partitions, and returns them. A partition without a notice is skipped. */
+    /**
+     * Acknowledges the data-loss notices of up to 1,000 partitions, which removes them, and returns the removed
+     * notices. A partition without a notice is skipped.
+     */
     default CompletableFuture<List<DataLossNotice>> acknowledgeDataLoss(Collection<TopicPartition> partitions) {
         throw unsupported("acknowledgeDataLoss");
     }
 
-    /** What is the matter with a topic and its partitions. Fails if it is not there. */
+    /**
+     * Diagnoses a topic and its partitions, as {@code varve why} does. The future fails if the topic does not exist.
+     */
     default CompletableFuture<Explanation> explainTopic(String topic) {
         throw unsupported("explainTopic");
     }
 
-    /** What is the matter with one partition. Fails if it is not there. */
+    /** Diagnoses a partition. The future fails if the partition does not exist. */
     default CompletableFuture<Explanation> explainPartition(TopicPartition partition) {
         throw unsupported("explainPartition");
     }
 
-    /** What is the matter with a node. Fails if it is not registered. */
+    /** Diagnoses a node. The future fails if the node is not registered. */
     default CompletableFuture<Explanation> explainNode(int nodeId) {
         throw unsupported("explainNode");
     }
 
-    /** What is the matter with a group of consumers. Fails if there is none. */
+    /** Diagnoses a consumer group. The future fails if the group does not exist. */
     default CompletableFuture<Explanation> explainGroup(String group) {
         throw unsupported("explainGroup");
     }
 
     /**
-     * Lets the cluster use what only nodes of the newest release among them understand, if all nodes do. Cannot be taken back:
-     * older nodes cannot join afterwards. Returns the feature level.
+     * Raises the cluster's feature level to that of the newest release among its nodes, provided that all nodes support
+     * it, and returns the feature level. This cannot be undone: nodes of an older release cannot join afterwards.
      */
     default CompletableFuture<Integer> raiseFeatureLevel() {
         throw unsupported("raiseFeatureLevel");
     }
 
     /**
-     * Gives a node a vote in the quorum that keeps the metadata. Completes when it votes, after it has caught up. The same
-     * again goes on with a change that was interrupted; so it is with the other two.
+     * Adds a node to the metadata quorum as a voter. The future completes when the node has caught up and votes, which
+     * can take longer than the request timeout. If the change is interrupted, repeat the call to resume it. The same
+     * applies to {@link #removeVoter} and {@link #replaceVoter}.
      *
-     * @param waitsFor hears now and then, on a thread of the client, what is waited for
+     * @param waitsFor periodically receives a description of what the change is waiting for; it is called on a thread
+     *     of the client and must not block
      */
     default CompletableFuture<Void> addVoter(int nodeId, Consumer<String> waitsFor) {
         throw unsupported("addVoter");
     }
 
-    /** Takes a node's vote away. Refused if so few voters would run then that they could decide nothing. */
+    /**
+     * Removes a voter from the metadata quorum. The cluster rejects the change if the running voters that remain would
+     * not form a majority.
+     *
+     * @param waitsFor receives progress messages, as in {@link #addVoter}
+     */
     default CompletableFuture<Void> removeVoter(int nodeId, Consumer<String> waitsFor) {
         throw unsupported("removeVoter");
     }
 
     /**
-     * Gives a node's vote to another one; or a new one to the same node, if it lost the disk with the old one and was started
-     * with an empty disk.
+     * Replaces a voter of the metadata quorum with another node. To restore a voter that lost its disk and was started
+     * with an empty one, pass its id as both {@code nodeId} and {@code byNodeId}.
+     *
+     * @param waitsFor receives progress messages, as in {@link #addVoter}
      */
     default CompletableFuture<Void> replaceVoter(int nodeId, int byNodeId, Consumer<String> waitsFor) {
         throw unsupported("replaceVoter");
     }
 
     /**
-     * Whether all is well, and if not, what is wrong.
+     * Returns the health of the cluster as a protobuf message.
      *
-     * @deprecated {@link #describeHealth} has it without types of the wire
+     * @deprecated Use {@link #describeHealth}, which exposes no protobuf types.
      */
     @Deprecated(since = "0.2.0")
     CompletableFuture<DescribeClusterResponse> describe();
 
     /**
-     * The quorum that keeps the metadata.
+     * Describes the metadata quorum as a protobuf message.
      *
-     * @deprecated {@link #describeMetadataQuorum} has it without types of the wire
+     * @deprecated Use {@link #describeMetadataQuorum}, which exposes no protobuf types.
      */
     @Deprecated(since = "0.2.0")
     CompletableFuture<DescribeQuorumResponse> describeQuorum();
 
     /**
-     * All nodes that are registered.
+     * Lists all registered nodes as a protobuf message.
      *
-     * @deprecated {@link #describeNodes} has them without types of the wire
+     * @deprecated Use {@link #describeNodes}, which exposes no protobuf types.
      */
     @Deprecated(since = "0.2.0")
     CompletableFuture<ListNodesResponse> listNodes();
 
     /**
-     * All pages in one answer, which has no token.
+     * Lists partitions. All pages are merged into one response, which has no page token.
      *
-     * @deprecated {@link #findPartitions} has them without types of the wire
+     * @deprecated Use {@link #findPartitions}, which exposes no protobuf types.
      */
     @Deprecated(since = "0.2.0")
     CompletableFuture<ListPartitionsResponse> listPartitions(ListPartitionsRequest request);
 
     /**
-     * With an error in the answer when there is no such partition, or its leader could not be asked.
+     * Describes a partition. The response contains an error if the partition does not exist or its leader cannot be
+     * reached.
      *
-     * @deprecated {@link #describeReplication} has it without types of the wire
+     * @deprecated Use {@link #describeReplication}, which exposes no protobuf types.
      */
     @Deprecated(since = "0.2.0")
     CompletableFuture<DescribePartitionResponse> describePartition(TopicPartition partition);
 
     /**
-     * One result for each partition; some may have failed.
+     * Elects leaders and returns one result per partition. Each result reports its own failure.
      *
-     * @deprecated {@link #electPreferredLeaders()} and {@link #transferLeaders} do it without types of the wire
+     * @deprecated Use {@link #electPreferredLeaders()} or {@link #transferLeaders}, which expose no protobuf types.
      */
     @Deprecated(since = "0.2.0")
     CompletableFuture<ElectLeadersResponse> electLeaders(ElectLeadersRequest request);
 
     private static UnsupportedOperationException unsupported(String what) {
-        return new UnsupportedOperationException(what
-                + " is not something that this implementation of AdminCluster can do: VarveClient.admin() makes one"
-                + " that can");
+        return new UnsupportedOperationException(
+                what + " is not supported by this implementation of AdminCluster: use VarveClient.admin()");
     }
 }

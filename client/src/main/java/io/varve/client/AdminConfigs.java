@@ -12,85 +12,93 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Configs of topics and settings of nodes: which there are, what is in force, and where it comes from. Those of topics are
- * changed here, those of a node in its file. Failures and threads are as with {@link Admin}. <i>Thread-safe.</i>
+ * Administrative operations for topic configs and node settings. Obtain an instance from {@link Admin#configs}. Topic
+ * configs can be read and changed. Node settings are read-only here; change them in the node's configuration file.
+ * {@link Admin} describes failures, retries and threads. <i>Thread-safe.</i>
  */
 public interface AdminConfigs {
-    /** What is in force for a topic. Fails if it is not there. */
+    /** Returns the effective configs of a topic. The future fails if the topic does not exist. */
     default CompletableFuture<TopicConfigs> describeTopicConfigs(String topic) {
         throw unsupported("describeTopicConfigs");
     }
 
-    /** One for each topic, in the same order; some may carry an error. */
+    /** Returns the effective configs of several topics, in the same order. Each result reports its own failure. */
     default CompletableFuture<List<TopicConfigs>> describeTopicConfigs(Collection<String> topics) {
         throw unsupported("describeTopicConfigs");
     }
 
-    /** Completes when the change is committed; fails if it could not be made. */
+    /**
+     * Changes the configs of a topic. The future completes when the change is committed, and fails if the change is
+     * rejected.
+     */
     default CompletableFuture<TopicConfigResult> alterTopicConfigs(TopicConfigChange change) {
         throw unsupported("alterTopicConfigs");
     }
 
-    /** One result for each change, in the same order; some may have failed. Completes when the changes are committed. */
+    /**
+     * Changes the configs of several topics. The future completes when the changes are committed, with one result per
+     * change, in the same order. Each result reports its own failure.
+     */
     default CompletableFuture<List<TopicConfigResult>> alterTopicConfigs(List<TopicConfigChange> changes) {
         throw unsupported("alterTopicConfigs");
     }
 
-    /** Checks everything that {@link #alterTopicConfigs(List)} would, and changes nothing. */
+    /** Runs the checks of {@link #alterTopicConfigs(List)} without changing anything. */
     default CompletableFuture<List<TopicConfigResult>> validateTopicConfigs(List<TopicConfigChange> changes) {
         throw unsupported("validateTopicConfigs");
     }
 
-    /** What a node was started with, by name and ordered by it. */
+    /** Returns the settings that a node was started with, keyed and ordered by name. */
     default CompletableFuture<Map<String, ConfigValue>> describeNodeConfigs(int nodeId) {
         throw unsupported("describeNodeConfigs");
     }
 
-    /** Which configs topics have, ordered by name. */
+    /** Lists the definitions of all topic configs, ordered by name. */
     default CompletableFuture<List<ConfigKey>> listTopicConfigKeys() {
         throw unsupported("listTopicConfigKeys");
     }
 
-    /** Which settings nodes have, in the order of the documentation. */
+    /** Lists the definitions of all node settings, in the order in which they are documented. */
     default CompletableFuture<List<ConfigKey>> listNodeConfigKeys() {
         throw unsupported("listNodeConfigKeys");
     }
 
     /**
-     * One for each topic, in the same order; some may carry an error.
+     * Returns the configs of several topics, in the same order. Each result reports its own failure.
      *
-     * @deprecated {@link #describeTopicConfigs(Collection)} has them without types of the wire
+     * @deprecated Use {@link #describeTopicConfigs(Collection)}, which exposes no protobuf types.
      */
     @Deprecated(since = "0.2.0")
     CompletableFuture<DescribeTopicConfigsResponse> describeTopics(Collection<String> topics);
 
     /**
-     * One result for each change, in the same order; some may have failed. Completes when the changes are committed.
+     * Changes topic configs. The future completes when the changes are committed, with one result per change, in the
+     * same order. Each result reports its own failure.
      *
-     * @deprecated {@link #alterTopicConfigs(List)} and {@link #validateTopicConfigs} do it without types of the wire
+     * @deprecated Use {@link #alterTopicConfigs(List)} or {@link #validateTopicConfigs}, which expose no protobuf
+     *     types.
      */
     @Deprecated(since = "0.2.0")
     CompletableFuture<AlterTopicConfigsResponse> alterTopics(AlterTopicConfigsRequest request);
 
     /**
-     * What a node was started with.
+     * Returns the settings that a node was started with.
      *
-     * @deprecated {@link #describeNodeConfigs} has it without types of the wire
+     * @deprecated Use {@link #describeNodeConfigs}, which exposes no protobuf types.
      */
     @Deprecated(since = "0.2.0")
     CompletableFuture<DescribeNodeConfigsResponse> describeNode(int nodeId);
 
     /**
-     * Which settings there are.
+     * Lists the definitions of all topic configs and node settings.
      *
-     * @deprecated {@link #listTopicConfigKeys} and {@link #listNodeConfigKeys} have them without types of the wire
+     * @deprecated Use {@link #listTopicConfigKeys} or {@link #listNodeConfigKeys}, which expose no protobuf types.
      */
     @Deprecated(since = "0.2.0")
     CompletableFuture<ListConfigKeysResponse> keys();
 
     private static UnsupportedOperationException unsupported(String what) {
-        return new UnsupportedOperationException(what
-                + " is not something that this implementation of AdminConfigs can do: VarveClient.admin() makes one"
-                + " that can");
+        return new UnsupportedOperationException(
+                what + " is not supported by this implementation of AdminConfigs: use VarveClient.admin()");
     }
 }

@@ -7,60 +7,85 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Groups of consumers, for operators and their tools. Any node passes calls on to the nodes that look after the groups.
- * Failures and threads are as with {@link Admin}. <i>Thread-safe.</i>
+ * Administrative operations for consumer groups and their committed offsets. Obtain an instance from
+ * {@link Admin#groups}. Any node accepts these requests and forwards them to the groups' coordinators. {@link Admin}
+ * describes failures, retries and threads. <i>Thread-safe.</i>
  */
 public interface AdminGroups {
-    /** Ordered by id. Groups whose node could not be asked are missing, and the errors say so. */
+    /**
+     * Lists the groups, ordered by id. If a coordinator cannot be reached, its groups are omitted and
+     * {@link Listed#errors} reports the failure.
+     */
     CompletableFuture<Listed<GroupListing>> list();
 
-    /** The same, of those in one of these states only. */
+    /**
+     * Lists the groups that are in one of the given states. Otherwise equivalent to {@link #list()}.
+     *
+     * @throws IllegalArgumentException if the states include {@link GroupState#UNKNOWN}
+     */
     CompletableFuture<Listed<GroupListing>> list(Collection<GroupState> states);
 
-    /** Members, positions and lag. Fails if there is no such group. */
+    /** Describes a group's members, committed offsets and lag. The future fails if the group does not exist. */
     CompletableFuture<GroupDescription> describe(String group);
 
-    /** One description for each group, in the same order; some may carry an error. */
+    /** Describes several groups, including their lag, in the same order. Each description reports its own failure. */
     CompletableFuture<List<GroupDescription>> describe(Collection<String> groups);
 
-    /** As {@link #describe(Collection)}; without lag the leaders of the partitions need not be asked. */
+    /**
+     * Describes several groups, like {@link #describe(Collection)}. If {@code includeLag} is false, lag is not computed
+     * and the partition leaders are not contacted.
+     */
     CompletableFuture<List<GroupDescription>> describe(Collection<String> groups, boolean includeLag);
 
-    /** The positions that a group has; none if there is no such group. */
+    /** Returns the committed offsets of a group. The map is empty if the group does not exist. */
     CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> listOffsets(String group);
 
     /**
-     * Stores positions in a group without members, which is made if it is not there. One result for each partition, in the
-     * order of the map; some may have failed.
+     * Sets the committed offsets of a group that has no members, and creates the group if it does not exist. Returns
+     * one result per partition, in the map's iteration order. Each result reports its own failure.
      */
     CompletableFuture<List<ItemResult<TopicPartition>>> alterOffsets(
             String group, Map<TopicPartition, OffsetAndMetadata> offsets);
 
     /**
-     * Moves a group without members. {@link Start#offset} goes to the nearest offset that exists; {@link Start#NONE} is not a
-     * position. One result for each partition, ordered by topic and partition; some may have failed.
+     * Resets the committed offsets of a group that has no members. A {@link Start#offset} that is out of range is
+     * adjusted to the nearest existing offset. Returns one result per partition, ordered by topic and partition. Each
+     * result reports its own failure.
+     *
+     * @throws IllegalArgumentException if a position is {@link Start#NONE}
      */
     CompletableFuture<List<OffsetResetResult>> resetOffsets(String group, Map<TopicPartition, Start> positions);
 
-    /** Shows where {@link #resetOffsets} would move a group, with members or without, and changes nothing. */
+    /**
+     * Returns the offsets that {@link #resetOffsets} would commit, without changing anything. The group may have
+     * members.
+     */
     CompletableFuture<List<OffsetResetResult>> previewResetOffsets(String group, Map<TopicPartition, Start> positions);
 
-    /** Forgets positions in topics that no member reads. One result for each, in the same order; some may have failed. */
+    /**
+     * Deletes a group's committed offsets for partitions of topics to which no member subscribes. Returns one result
+     * per partition, in the same order. Each result reports its own failure.
+     */
     CompletableFuture<List<ItemResult<TopicPartition>>> deleteOffsets(
             String group, Collection<TopicPartition> partitions);
 
-    /** Forgets a group without members, with its positions. Fails if it could not be deleted. */
+    /**
+     * Deletes a group that has no members, together with its committed offsets. The future fails if the group cannot be
+     * deleted.
+     */
     CompletableFuture<Void> delete(String group);
 
-    /** One result for each group, in the same order; some may have failed. */
+    /**
+     * Deletes several groups and returns one result per group, in the same order. Each result reports its own failure.
+     */
     CompletableFuture<List<ItemResult<String>>> delete(Collection<String> groups);
 
     /**
-     * Takes members out of a group, by member id or instance id. Those that are alive join anew. One result for each; some may
-     * have failed.
+     * Removes members from a group, each identified by its member id or instance id. A removed member that is still
+     * running rejoins the group. Returns one result per member. Each result reports its own failure.
      */
     CompletableFuture<List<ItemResult<String>>> removeMembers(String group, Collection<String> members);
 
-    /** As {@link #removeMembers}, all that there are: one result for each. */
+    /** Removes all members from a group, like {@link #removeMembers}, and returns one result per member. */
     CompletableFuture<List<ItemResult<String>>> removeAllMembers(String group);
 }

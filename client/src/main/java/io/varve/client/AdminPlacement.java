@@ -7,37 +7,53 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Where replicas live: moves them, plans moves, takes nodes out. Records are produced and consumed all the while. Failures
- * and threads are as with {@link Admin}. <i>Thread-safe.</i>
+ * Administrative operations for reassigning replicas and decommissioning nodes. Obtain an instance from
+ * {@link Admin#placement}. Producers and consumers keep working during a reassignment. {@link Admin} describes
+ * failures, retries and threads. <i>Thread-safe.</i>
  */
 public interface AdminPlacement {
-    /** As {@link #move(Map, long)}, as fast as it goes. */
+    /** Starts reassignments without a throttle. See {@link #move(Map, long)}. */
     default CompletableFuture<List<ItemResult<TopicPartition>>> move(Map<TopicPartition, List<Integer>> replicas) {
         return move(replicas, 0);
     }
 
     /**
-     * Gives partitions other replicas, or another number of them. Completes when this has begun; {@link #list} tells how far it
-     * is. One result for each partition, in the order of the map; some may have failed.
+     * Reassigns partitions to the given replicas, which can also change their replication factor. The future completes
+     * when the reassignments have started; {@link #list} reports their progress. Returns one result per partition, in
+     * the map's iteration order. Each result reports its own failure.
      *
-     * @param replicas node ids, the preferred leader first
-     * @param bytesPerSecond how fast a leader sends what its moving partitions lack, over all of them; 0 for no limit
+     * @param replicas the target node ids of each partition, with the preferred leader first
+     * @param bytesPerSecond the throttle: the total rate at which each leader copies data for all of its partitions
+     *     that are being reassigned, or 0 for no limit
+     * @throws IllegalArgumentException if the throttle is negative or a list of replicas is empty
      */
     CompletableFuture<List<ItemResult<TopicPartition>>> move(
             Map<TopicPartition, List<Integer>> replicas, long bytesPerSecond);
 
-    /** Gives up moves: the replicas are again what they were. One result for each, in the same order; some may have failed. */
+    /**
+     * Cancels reassignments and restores the original replicas. Returns one result per partition, in the same order.
+     * Each result reports its own failure.
+     */
     CompletableFuture<List<ItemResult<TopicPartition>>> cancel(Collection<TopicPartition> partitions);
 
-    /** The moves that are under way, ordered by topic and partition. */
+    /** Lists the reassignments in progress, ordered by topic and partition. */
     CompletableFuture<List<Reassignment>> list();
 
-    /** What to move for a goal. Changes nothing: hand {@link ReassignmentPlan#replicas} to {@link #move}. */
+    /**
+     * Computes the reassignments that reach a goal, without starting them. To execute the plan, pass
+     * {@link ReassignmentPlan#replicas} to {@link #move}.
+     */
     CompletableFuture<ReassignmentPlan> plan(PlacementGoal goal);
 
-    /** Tells a node to do less, or all again. */
+    /**
+     * Sets whether a node leads partitions and receives new replicas, for example before maintenance or
+     * decommissioning.
+     */
     CompletableFuture<Void> setDuty(int nodeId, NodeDuty duty);
 
-    /** Forgets a node that was stopped, holds no replica and has no vote. Should it start again, it is a new one. */
+    /**
+     * Unregisters a node. The node must be stopped, host no replicas and not be a voter. If it starts again, it joins
+     * as a new node.
+     */
     CompletableFuture<Void> removeNode(int nodeId);
 }

@@ -2,15 +2,17 @@
 package io.varve.client;
 
 /**
- * What a send does when all of a producer's buffer memory is taken by records that are under way. A producer that is told
- * neither waits up to {@link ProducerBuilder#maxBlock}, but not inside a callback.
+ * What a send does when the producer's buffer memory is exhausted. If {@link ProducerBuilder#onBufferFull} is not set,
+ * a send blocks for up to {@link ProducerBuilder#maxBlock}, except inside a callback, where it fails immediately.
  */
 public enum BufferFull {
-    /** The send fails at once with {@link io.varve.client.errors.BufferExhaustedException}; nothing was sent. */
+    /**
+     * The send fails immediately with {@link io.varve.client.errors.BufferExhaustedException}. The record is not sent.
+     */
     FAIL,
     /**
-     * The caller waits for room, inside a callback too, then as {@link #FAIL}; at most for the delivery timeout, unless
-     * {@link ProducerBuilder#maxBlock} says otherwise.
+     * The send blocks until memory is available, even inside a callback. It fails as with {@link #FAIL} after
+     * {@link ProducerBuilder#maxBlock} or, if that is not set, after the delivery timeout.
      */
     BLOCK
 }

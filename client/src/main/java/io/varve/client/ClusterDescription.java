@@ -4,11 +4,12 @@ package io.varve.client;
 import java.util.List;
 
 /**
- * The cluster as one of its nodes sees it. <i>Immutable.</i>
+ * The cluster as seen by one of its nodes. <i>Immutable.</i>
  *
- * @param clusterId a UUID as Kafka prints it
- * @param controllerId node id of the active controller; 0 while there is none
- * @param metadataIndex the index in the metadata log that this reflects
+ * @param clusterId the cluster id, a UUID in Kafka's text format
+ * @param controllerId the node id of the active controller, or 0 if there is none
+ * @param metadataIndex the index in the metadata log that this description reflects
+ * @param nodes the nodes of the cluster
  */
 public record ClusterDescription(String clusterId, int controllerId, long metadataIndex, List<Node> nodes) {
     public ClusterDescription {

@@ -8,13 +8,15 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * How the cluster is. <i>Immutable.</i>
+ * The health of the cluster. <i>Immutable.</i>
  *
- * @param clusterId a UUID as Kafka prints it
- * @param controllerId node id of the active controller; 0 while there is none
- * @param aliveNodes ids of the nodes that take part
- * @param fencedNodes ids of the nodes that are registered and do not take part
- * @param problems what is wrong, the worst first
+ * @param clusterId the cluster id, a UUID in Kafka's text format
+ * @param controllerId the node id of the active controller, or 0 if there is none
+ * @param aliveNodes the ids of the nodes that are alive
+ * @param fencedNodes the ids of the nodes that are registered but fenced
+ * @param quorum a summary of the metadata quorum
+ * @param partitions the partition counts
+ * @param problems the current problems, most severe first
  */
 public record ClusterHealth(
         String clusterId,
@@ -30,43 +32,48 @@ public record ClusterHealth(
         problems = List.copyOf(problems);
     }
 
-    /** Whether there is no problem. */
+    /** Returns true if there are no problems. */
     public boolean isHealthy() {
         return problems.isEmpty();
     }
 
     /**
-     * The quorum that keeps the metadata, in short; {@link AdminCluster#describeMetadataQuorum} has all of it.
+     * A summary of the metadata quorum. {@link AdminCluster#describeMetadataQuorum} returns the details.
      *
-     * @param leader node id; 0 while none is known
-     * @param voters how many there are
-     * @param reachableVoters how many the leader hears, itself counted; empty when it could not be asked
-     * @param maxLag entries that the slowest reachable voter is behind; empty when the leader could not be asked
+     * @param leader the node id of the quorum's leader, or 0 if no leader is known
+     * @param term the Raft term
+     * @param voters the number of voters
+     * @param reachableVoters the number of voters in contact with the leader, including the leader; empty if the leader
+     *     could not be reached
+     * @param maxLag the number of entries by which the slowest reachable voter lags; empty if the leader could not be
+     *     reached
      */
     public record Quorum(int leader, long term, int voters, OptionalInt reachableVoters, OptionalLong maxLag) {}
 
     /**
-     * How many partitions there are, and how many of them are in trouble.
+     * The number of topics and partitions, and of partitions in each unhealthy state.
      *
-     * @param topics those of users
-     * @param total partitions of all topics, the cluster's own too
-     * @param offline without a leader: they can be neither read nor written
-     * @param underMinIsr with fewer in sync than {@code min.insync.replicas}: writes with {@link Acks#ALL} are refused
-     * @param underReplicated with fewer in sync than there are replicas
-     * @param notPreferredLeader led by another node than the first replica
+     * @param topics the number of topics, excluding internal topics
+     * @param total the number of partitions, including those of internal topics
+     * @param offline partitions without a leader, which can be neither read nor written
+     * @param underMinIsr partitions whose ISR is smaller than {@code min.insync.replicas}, which reject writes with
+     *     {@link Acks#ALL}
+     * @param underReplicated partitions with at least one replica outside the ISR
+     * @param notPreferredLeader partitions whose leader is not their first replica
      */
     public record Partitions(
             int topics, int total, int offline, int underMinIsr, int underReplicated, int notPreferredLeader) {}
 
     /**
-     * Something that is wrong.
+     * A problem in the cluster.
      *
-     * @param reason for programs: {@code BROKER_DOWN}, {@code LEADER_NOT_AVAILABLE}, {@code UNDER_REPLICATED}, ...
-     * @param subject what has the problem, for example {@code broker=4}; empty for the cluster as a whole
-     * @param message a sentence for people
-     * @param since how long the node that answers has seen it; empty when it does not know
-     * @param affectedPartitions how many
-     * @param nextStep what happens next or what to do, with the command for it
+     * @param reason a machine-readable code, such as {@code BROKER_DOWN}, {@code LEADER_NOT_AVAILABLE} or
+     *     {@code UNDER_REPLICATED}
+     * @param subject what is affected, for example {@code broker=4}; empty for the whole cluster
+     * @param message a human-readable description
+     * @param since how long the responding node has observed the problem; empty if unknown
+     * @param affectedPartitions the number of affected partitions
+     * @param nextStep what happens next or what an operator should do, including the command to run
      */
     public record Problem(
             String reason,

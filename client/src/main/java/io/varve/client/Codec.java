@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
-/** How a producer compresses its batches. Consumers recognise it by themselves. */
+/** The compression codec for a producer's batches. Consumers detect the codec automatically. */
 public enum Codec {
     NONE,
     GZIP,

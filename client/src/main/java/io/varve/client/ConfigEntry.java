@@ -4,6 +4,6 @@ package io.varve.client;
 /**
  * One config of a topic. <i>Immutable.</i>
  *
- * @param isDefault whether the value was never set
+ * @param isDefault true if the config is not set on the topic, so that the default applies
  */
 public record ConfigEntry(String name, String value, boolean isDefault) {}

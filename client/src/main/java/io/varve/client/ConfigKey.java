@@ -2,13 +2,13 @@
 package io.varve.client;
 
 /**
- * A config that topics have, or a setting that nodes have. <i>Immutable.</i>
+ * The definition of a topic config or node setting. <i>Immutable.</i>
  *
- * @param defaultValue empty where it depends, or must be said
- * @param unit {@code ms}, {@code bytes}, ...; empty for none
- * @param allowed which values there are, for people
- * @param meaning one sentence for people: what it is, or who would change it
- * @param takesEffect from when on a change counts, as the end of a sentence: {@code with the next batch}
+ * @param defaultValue the default; empty if the default is derived or a value is required
+ * @param unit the unit, such as {@code ms} or {@code bytes}; empty if there is none
+ * @param allowed a human-readable description of the valid values
+ * @param meaning a human-readable description of the config or setting
+ * @param takesEffect when a change takes effect, as a phrase such as {@code with the next batch}
  */
 public record ConfigKey(
         String name, String defaultValue, String unit, String allowed, String meaning, String takesEffect) {}

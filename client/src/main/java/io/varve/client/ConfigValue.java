@@ -2,28 +2,29 @@
 package io.varve.client;
 
 /**
- * What is in force for one config of a topic or setting of a node. <i>Immutable.</i>
+ * The effective value of a topic config or node setting. <i>Immutable.</i>
  *
- * @param defaultValue what would be in force if nobody had said anything; empty if that depends, or if it must be said
- * @param source who said it
- * @param origin of a node's setting, where it stands: {@code node.yaml:3} or the name of a variable; else empty
- * @param unit {@code ms}, {@code bytes}, ...; empty for none
- * @param fixed whether it stays as it is for as long as the topic exists, or the node runs
+ * @param defaultValue the default; empty if the default is derived or a value is required
+ * @param source where the value comes from
+ * @param origin for a node setting, the file and line ({@code node.yaml:3}) or the environment variable that sets it;
+ *     otherwise empty
+ * @param unit the unit, such as {@code ms} or {@code bytes}; empty if there is none
+ * @param fixed true if the value cannot change while the topic exists or the node runs
  */
 public record ConfigValue(
         String name, String value, String defaultValue, Source source, String origin, String unit, boolean fixed) {
 
-    /** Who said what is in force. */
+    /** Where an effective value comes from. */
     public enum Source {
-        /** Nobody. */
+        /** The value is the default. */
         DEFAULT,
-        /** It was set for this topic. */
+        /** The value is set on the topic. */
         TOPIC,
-        /** The file that the node was started with. */
+        /** The value is set in the node's configuration file. */
         NODE_FILE,
-        /** The environment that the node was started in. */
+        /** The value is set by an environment variable of the node. */
         NODE_ENVIRONMENT,
-        /** Something that this version of the client does not know. */
+        /** A value that this version of the client does not know. */
         UNKNOWN
     }
 }

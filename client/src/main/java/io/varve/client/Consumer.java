@@ -11,157 +11,243 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 
 /**
- * Reads committed records of the partitions assigned to it, by itself or by its group, each from a position that moves with what {@link #poll}
- * returns. Nodes push ahead of the position as far as the prefetch budget goes, so memory is bounded by it (plus one
- * batch per partition); decoding happens on the caller's thread. A broken connection is replaced and reading goes on at
- * the position.
+ * A client that reads committed records from partitions. Create one with {@link VarveClient#consumer()}. Either assign
+ * partitions manually with {@link #assign}, or let a consumer group assign them with {@link #subscribe(Collection)}.
  *
- * <p><i>Confined to one thread at a time</i>: a call while another thread is inside throws
- * {@link java.util.ConcurrentModificationException} naming both threads. {@link #wakeup}, {@link #close} and
- * {@link #metrics} are <i>thread-safe</i>.
+ * <pre>{@code
+ * try (Consumer<String, String> consumer = client.consumer(Serde.string(), Serde.string())
+ *         .group("billing").startFrom(Start.EARLIEST).build()) {
+ *     consumer.subscribe(List.of("orders"));
+ *     while (running) {
+ *         consumer.poll(Duration.ofSeconds(1)).forEach(record -> process(record));
+ *         consumer.commit();
+ *     }
+ * }
+ * }</pre>
+ *
+ * <p>The <i>position</i> of a partition is the offset of the next record that {@link #poll} returns, and advances with
+ * each poll. The <i>committed offset</i> is the position that the group has stored, from which a consumer resumes after
+ * a restart or a rebalance.
+ *
+ * <p>Leaders push batches ahead of the position. The memory that they use is limited to
+ * {@link ConsumerBuilder#prefetch} plus one batch per partition. Records are decoded on the thread that polls. After a
+ * connection fails, the consumer reconnects and continues at its position.
+ *
+ * <p><i>Not thread-safe.</i> Only one thread may use a consumer at a time. A concurrent call throws
+ * {@link java.util.ConcurrentModificationException}, which names both threads. The exceptions are {@link #wakeup},
+ * {@link #close} and {@link #metrics}, which any thread may call at any time.
  */
 public interface Consumer<K, V> extends AutoCloseable {
     /**
-     * Reads these partitions and no others. Those that stay keep their position and what was prefetched; new ones begin
-     * at the position of the consumer's group, if there are both, and else where {@link ConsumerBuilder#startFrom} says.
+     * Assigns partitions manually, replacing the previous assignment. Partitions that remain assigned keep their
+     * position and their prefetched records. A new partition starts at the group's committed offset if there is one,
+     * and otherwise at {@link ConsumerBuilder#startFrom}.
      *
-     * @throws IllegalStateException while the consumer is subscribed
+     * @throws IllegalStateException if the consumer is subscribed
      */
     void assign(Collection<TopicPartition> partitions);
 
-    /** As {@link #subscribe(Collection, RebalanceListener)}, without a listener. */
+    /** Subscribes to topics without a rebalance listener. See {@link #subscribe(Collection, RebalanceListener)}. */
     default void subscribe(Collection<String> topics) {
         subscribe(topics, new RebalanceListener() {});
     }
 
     /**
-     * Reads what the group gives this consumer of these topics, from the next polls on: each partition has one reader among
-     * the group's members. Topics need not exist yet. An earlier subscription is replaced; none at all is the same as
-     * {@link #unsubscribe}.
+     * Subscribes to topics, replacing the previous subscription. The group assigns each partition to one of its
+     * members, and the consumer receives its assignment during subsequent polls. The topics do not have to exist yet.
+     * An empty collection is equivalent to {@link #unsubscribe}.
      *
-     * @throws IllegalStateException for a consumer without a group, or with partitions assigned by {@link #assign}
+     * @throws IllegalStateException if the consumer has no group, or has partitions assigned by {@link #assign}
      */
     default void subscribe(Collection<String> topics, RebalanceListener listener) {
         throw unsupported("subscribe");
     }
 
-    /** As {@link #subscribe(Pattern, RebalanceListener)}, without a listener. */
+    /** Subscribes to a pattern without a rebalance listener. See {@link #subscribe(Pattern, RebalanceListener)}. */
     default void subscribe(Pattern topics) {
         subscribe(topics, new RebalanceListener() {});
     }
 
     /**
-     * As {@link #subscribe(Collection, RebalanceListener)} for all topics whose whole name matches, those to come included.
-     * Nodes do the matching, in RE2's syntax: no back-references, nothing that looks ahead or behind. Of the pattern's flags
-     * they hear of {@link Pattern#CASE_INSENSITIVE}.
+     * Subscribes to all topics whose entire name matches a pattern, including topics that are created later. Otherwise
+     * equivalent to {@link #subscribe(Collection, RebalanceListener)}.
+     *
+     * <p>The coordinator evaluates the pattern with RE2 syntax, which has no backreferences, lookahead or lookbehind.
+     * {@link Pattern#CASE_INSENSITIVE} is the only flag that is passed on.
      */
     default void subscribe(Pattern topics, RebalanceListener listener) {
         throw unsupported("subscribe");
     }
 
-    /** Gives back all partitions, and leaves the group. With autoCommit positions are committed first. */
+    /**
+     * Gives up the partitions that the group assigned and leaves the group. If auto-commit is enabled, the positions
+     * are committed first.
+     *
+     * @throws IllegalStateException if the consumer has no group
+     */
     default void unsubscribe() {
         throw unsupported("unsubscribe");
     }
 
+    /** Returns the partitions that are currently assigned to this consumer, manually or by its group. */
     Set<TopicPartition> assignment();
 
-    /** The next record returned for the partition is that at the offset, or the first one after it. */
+    /**
+     * Sets the position of a partition. The next poll returns the record at this offset or, if there is none, the first
+     * record after it.
+     *
+     * @throws IllegalArgumentException if the offset is negative
+     * @throws IllegalStateException if the partition is not assigned to this consumer
+     */
     void seek(TopicPartition partition, long offset);
 
-    /** As {@link #seek(TopicPartition, long)}, with a position that is resolved by the next poll. */
+    /**
+     * Sets the position of a partition to the beginning, the end, a timestamp or an offset. The offset is looked up
+     * lazily, by the next call to {@link #poll} or {@link #position}.
+     *
+     * @throws IllegalStateException if the partition is not assigned to this consumer
+     */
     void seek(TopicPartition partition, Start start);
 
+    /** Seeks each of the partitions to {@link Start#EARLIEST}. An empty collection has no effect. */
     void seekToBeginning(Collection<TopicPartition> partitions);
 
+    /** Seeks each of the partitions to {@link Start#LATEST}. An empty collection has no effect. */
     void seekToEnd(Collection<TopicPartition> partitions);
 
     /**
-     * Returns records as soon as there is at least one, at most as many as {@link ConsumerBuilder#maxPollRecords} says;
-     * none when the time is up. Failures that may pass are retried inside; others are thrown, and the consumer can be
-     * used again after a seek.
+     * Returns the next records of the assigned partitions, at most {@link ConsumerBuilder#maxPollRecords}. The method
+     * returns as soon as a record is available, and returns an empty result when the timeout expires.
      *
-     * @throws io.varve.client.errors.WakeupException after {@link #wakeup}
-     * @throws io.varve.client.errors.OffsetOutOfRangeException with {@link OutOfRange#FAIL}
-     * @throws io.varve.client.errors.UnknownTopicOrPartitionException for a partition that is not there
-     * @throws io.varve.client.errors.CorruptRecordException for a damaged batch, naming its offset
-     * @throws io.varve.client.errors.NoOffsetForPartitionException without a position, and with {@link Start#NONE}
-     * @throws VarveException for whatever keeps the consumer out of its group; the next poll tries again
+     * <p>The consumer retries transient failures internally and throws all others. If a failure concerns a position,
+     * every poll throws it until you seek that partition.
+     *
+     * @throws io.varve.client.errors.WakeupException if {@link #wakeup} was called
+     * @throws io.varve.client.errors.OffsetOutOfRangeException if a position is out of range and the policy is
+     *     {@link OutOfRange#FAIL}
+     * @throws io.varve.client.errors.UnknownTopicOrPartitionException if an assigned partition does not exist
+     * @throws io.varve.client.errors.CorruptRecordException if a batch is corrupt; the message names its offset
+     * @throws io.varve.client.errors.SerializationException if a key or value cannot be deserialized
+     * @throws io.varve.client.errors.NoOffsetForPartitionException if a partition has neither a position nor a
+     *     committed offset, and {@link ConsumerBuilder#startFrom} is {@link Start#NONE}
+     * @throws VarveException if the consumer cannot join its group; the next poll tries again
      */
     ConsumerRecords<K, V> poll(Duration timeout);
 
-    /** The offset of the next record that poll would return; resolves it first if need be. */
+    /**
+     * Returns the offset of the next record that {@link #poll} would return. If the position has to be looked up first,
+     * the method blocks for up to the request timeout.
+     *
+     * @throws IllegalStateException if the partition is not assigned to this consumer
+     * @throws io.varve.client.errors.TimeoutException if the lookup times out
+     */
     long position(TopicPartition partition);
 
     /**
-     * Stores the positions of all assigned partitions in the group: everything that poll has returned counts as done.
+     * Commits the positions of all assigned partitions, which marks every record that {@link #poll} has returned as
+     * processed. Blocks until the commit is stored, for up to the request timeout.
      *
-     * @throws io.varve.client.errors.UnknownMemberIdException if the group went on without this consumer
-     * @throws IllegalStateException for a consumer without a group
+     * @throws io.varve.client.errors.UnknownMemberIdException if the consumer is no longer a member of the group
+     * @throws IllegalStateException if the consumer has no group
      */
     default void commit() {
         throw unsupported("commit");
     }
 
-    /** Stores these positions, which are those of the next records to be read. Fails as {@link #commit()} does. */
+    /**
+     * Commits the given offsets. Each is the offset of the next record to read; see {@link OffsetAndMetadata#after}.
+     * Blocks and fails like {@link #commit()}.
+     */
     default void commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
         throw unsupported("commit");
     }
 
     /**
-     * As {@link #commit()}, without waiting: commits take effect in the order in which they were called. What follows the
-     * future runs on a thread of the client.
+     * Commits like {@link #commit()}, but does not block. Commits take effect in the order of the calls. The future
+     * completes on the client's callback thread.
      */
     default CompletableFuture<Void> commitAsync() {
         throw unsupported("commitAsync");
     }
 
-    /** As {@link #commit(Map)}, without waiting, as {@link #commitAsync()} does it. */
+    /** Commits the given offsets like {@link #commit(Map)}, but does not block. See {@link #commitAsync()}. */
     default CompletableFuture<Void> commitAsync(Map<TopicPartition, OffsetAndMetadata> offsets) {
         throw unsupported("commitAsync");
     }
 
-    /** The positions that the group has stored; partitions without one are not in the map. */
+    /**
+     * Fetches the group's committed offsets for the given partitions. Partitions without a committed offset are
+     * omitted.
+     *
+     * @throws IllegalStateException if the consumer has no group
+     */
     default Map<TopicPartition, OffsetAndMetadata> committed(Collection<TopicPartition> partitions) {
         throw unsupported("committed");
     }
 
-    /** What this consumer is in its group at the moment. */
+    /**
+     * Returns the consumer's current group membership.
+     *
+     * @throws IllegalStateException if the consumer has no group
+     */
     default ConsumerGroupMetadata groupMetadata() {
         throw unsupported("groupMetadata");
     }
 
-    /** The first offset of each partition that still exists. */
+    /** Returns the log start offset of each partition. The partitions do not have to be assigned. */
     Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions);
 
-    /** The end of the committed records (exclusive) of each partition. */
+    /**
+     * Returns the high watermark of each partition, which is the offset after its last committed record. The partitions
+     * do not have to be assigned.
+     */
     Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions);
 
-    /** The first record with the given time or a later one, for each partition; empty if there is none. */
+    /**
+     * Looks up, for each partition, the first record whose timestamp is at or after the given time. The value is empty
+     * if there is no such record.
+     */
     Map<TopicPartition, Optional<OffsetAndTimestamp>> offsetsForTimes(Map<TopicPartition, Instant> times);
 
-    /** Poll returns nothing of these partitions until they are resumed; what was prefetched is kept. */
+    /**
+     * Pauses partitions: {@link #poll} returns none of their records until they are resumed. Prefetched records are
+     * kept.
+     *
+     * @throws IllegalStateException if a partition is not assigned to this consumer
+     */
     void pause(Collection<TopicPartition> partitions);
 
+    /**
+     * Resumes partitions that were paused with {@link #pause}.
+     *
+     * @throws IllegalStateException if a partition is not assigned to this consumer
+     */
     void resume(Collection<TopicPartition> partitions);
 
+    /** Returns the partitions that are paused. */
     Set<TopicPartition> paused();
 
-    /** Makes a poll that is waiting, or else the next one, throw {@link io.varve.client.errors.WakeupException}. */
+    /**
+     * Makes a blocked {@link #poll}, or else the next one, throw {@link io.varve.client.errors.WakeupException}.
+     * <i>Thread-safe.</i>
+     */
     void wakeup();
 
+    /** Returns a snapshot of the consumer's counters. <i>Thread-safe.</i> */
     ConsumerMetrics metrics();
 
     /**
-     * Ends all subscriptions. A poll that is waiting in another thread ends with a WakeupException. A consumer in a group
-     * commits if it has autoCommit, and leaves, which takes some seconds at most when nobody answers.
+     * Closes the consumer. A poll that is blocked in another thread throws
+     * {@link io.varve.client.errors.WakeupException}. A consumer with a group commits its positions if auto-commit is
+     * enabled, and leaves the group. If the coordinator does not respond, this takes several seconds. Closing a closed
+     * consumer has no effect. <i>Thread-safe.</i>
      */
     @Override
     void close();
 
     private static UnsupportedOperationException unsupported(String method) {
         return new UnsupportedOperationException(method
-                + " is not something that this implementation of Consumer can do: consumers in groups are made by"
+                + " is not supported by this implementation of Consumer: create a group consumer with"
                 + " VarveClient.consumer().group(...)");
     }
 }

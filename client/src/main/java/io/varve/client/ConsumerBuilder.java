@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Settings of a {@link Consumer} or a {@link Subscription}; all have defaults. <i>Not thread-safe.</i> */
+/**
+ * Configures a {@link Consumer} or a {@link Subscription}. Obtain a builder from {@link VarveClient#consumer()}. Every
+ * setting is optional, except that a subscription requires a {@link #group}. <i>Not thread-safe.</i>
+ */
 public final class ConsumerBuilder<K, V> {
     private final ClientContext context;
     private final Serde<K> keySerde;
@@ -41,9 +44,10 @@ public final class ConsumerBuilder<K, V> {
     }
 
     /**
-     * Makes the consumer one of a group, which keeps positions for it: {@link Consumer#subscribe} shares out the partitions
-     * of topics among the group's members, {@link Consumer#commit()} stores how far reading has got. Reading goes on where
-     * the group has got to; {@link #startFrom} counts for partitions without a position.
+     * Sets the consumer group, like Kafka's {@code group.id}. By default a consumer has no group. A group is required
+     * for {@link Consumer#subscribe}, which distributes partitions among the members, and for
+     * {@link Consumer#commit()}. The consumer resumes at the group's committed offsets; {@link #startFrom} applies to
+     * partitions without one.
      */
     public ConsumerBuilder<K, V> group(String id) {
         group = id;
@@ -51,8 +55,9 @@ public final class ConsumerBuilder<K, V> {
     }
 
     /**
-     * Makes the consumer a static member of its group, which keeps its partitions over a restart: they wait for it, as long
-     * as it is back within the session's time. Each running member needs a name of its own.
+     * Makes the consumer a static member of its group, like Kafka's {@code group.instance.id}. A static member keeps
+     * its partitions across a restart if it returns within the session timeout. Each running member needs a unique
+     * instance id. Requires a {@link #group}.
      */
     public ConsumerBuilder<K, V> instanceId(String name) {
         instanceId = name;
@@ -60,8 +65,10 @@ public final class ConsumerBuilder<K, V> {
     }
 
     /**
-     * Whether poll commits, about once a second, what was handed out before it was called; so do a rebalance and
-     * {@link Consumer#close}. Off unless set: then the program calls {@link Consumer#commit()} when it is done with records.
+     * Enables automatic offset commits. The default is false, which means that the application calls
+     * {@link Consumer#commit()} after it has processed records. If enabled, {@link Consumer#poll} commits the records
+     * that earlier polls returned, about once per second. The consumer also commits when partitions are revoked and in
+     * {@link Consumer#close}. Requires a {@link #group}.
      */
     public ConsumerBuilder<K, V> autoCommit(boolean value) {
         autoCommit = value;
@@ -69,8 +76,9 @@ public final class ConsumerBuilder<K, V> {
     }
 
     /**
-     * How long the program may take between two polls; 5 minutes unless set. After that the consumer leaves its group, so
-     * that others go on with its partitions, and the next poll joins anew.
+     * Sets the maximum time between two polls, like Kafka's {@code max.poll.interval.ms}. The default is 5 minutes. A
+     * consumer that exceeds it leaves its group, so that other members take over its partitions. The next poll rejoins
+     * the group.
      */
     public ConsumerBuilder<K, V> maxPollInterval(Duration value) {
         maxPollInterval = value;
@@ -78,62 +86,76 @@ public final class ConsumerBuilder<K, V> {
     }
 
     /**
-     * Where a partition begins that is assigned without a seek, and for which the group has no position;
-     * {@link Start#NONE} unless set.
+     * Sets where the consumer starts in a partition that has no committed offset and no position from a seek. This is
+     * similar to Kafka's {@code auto.offset.reset}. The default is {@link Start#NONE}, with which {@link Consumer#poll}
+     * throws an exception for such a partition.
      */
     public ConsumerBuilder<K, V> startFrom(Start value) {
         start = value;
         return this;
     }
 
-    /** What happens when a position does not exist; {@link OutOfRange#NEAREST_AND_REPORT} unless set. */
+    /**
+     * Sets what the consumer does when a position is out of range. The default is
+     * {@link OutOfRange#NEAREST_AND_REPORT}.
+     */
     public ConsumerBuilder<K, V> onOutOfRange(OutOfRange value) {
         outOfRange = value;
         return this;
     }
 
-    /** Records that one poll returns at most; 500 unless set. */
+    /** Sets the maximum number of records that one poll returns. The default is 500. */
     public ConsumerBuilder<K, V> maxPollRecords(int value) {
         maxPollRecords = value;
         return this;
     }
 
-    /** Bytes of batches that nodes may send ahead of poll, all partitions together; 8 MiB unless set. */
+    /**
+     * Sets how many bytes of batches the leaders may send ahead of the polls, in total for all partitions. The default
+     * is 8 MiB.
+     */
     public ConsumerBuilder<K, V> prefetch(long bytes) {
         prefetchBytes = bytes;
         return this;
     }
 
     /**
-     * Makes the consumer, without talking to a node yet.
+     * Creates the consumer. This method does not contact the cluster.
      *
-     * @throws IllegalArgumentException for a setting out of range
+     * @throws IllegalArgumentException if a setting is out of range, or requires a group and none is set
      */
     public Consumer<K, V> build() {
         return new StreamConsumer<>(context, settings(), keySerde, valueSerde);
     }
 
-    /** As {@link #listen(Collection, RecordListener, Listen)}, with one thread, ended by the first exception. */
+    /**
+     * Starts a subscription to one topic with one listener thread. The first exception from the listener ends the
+     * subscription. See {@link #listen(Collection, RecordListener, Listen)}.
+     */
     public Subscription listen(String topic, RecordListener<K, V> listener) {
         return listen(topic, listener, Listen.concurrency(1));
     }
 
-    /** As {@link #listen(Collection, RecordListener, Listen)}. */
+    /** Starts a subscription to one topic. See {@link #listen(Collection, RecordListener, Listen)}. */
     public Subscription listen(String topic, RecordListener<K, V> listener, Listen how) {
         return listen(List.of(topic), listener, how);
     }
 
     /**
-     * Hands the records of topics to a listener, on threads of its own, from now until the subscription is closed: the
-     * client polls, retries and commits. Beside what is prefetched there are {@link #maxPollRecords} records in memory at
-     * most. The listener's threads also use the serdes; a record that these cannot read is not tried again.
+     * Starts a subscription that passes the records of the topics to a listener until it is closed. The subscription
+     * polls, retries and commits, and calls the listener on its own threads. In addition to the prefetched batches, it
+     * holds at most {@link #maxPollRecords} records in memory.
      *
-     * @throws IllegalArgumentException without a group, or for a setting out of range
+     * <p>The serdes run on the listener threads. A record that cannot be deserialized is not retried; the final action
+     * of the {@link Retry} policy applies to it immediately.
+     *
+     * @throws IllegalArgumentException if no group is set, or a setting is out of range
      */
     public Subscription listen(Collection<String> topics, RecordListener<K, V> listener, Listen how) {
         ConsumerSettings settings = settings();
         if (settings.group() == null) {
-            throw new IllegalArgumentException("listen needs a group, which keeps its positions: set group");
+            throw new IllegalArgumentException(
+                    "listen requires a consumer group to store its committed offsets: set group(...)");
         }
         ListenerInvoker<K, V> handler = new ListenerInvoker<>(keySerde, valueSerde, listener, how.onError());
         return new ListeningSubscription(
@@ -144,7 +166,7 @@ public final class ConsumerBuilder<K, V> {
         String id = group;
         if (id == null && (autoCommit || !instanceId.isEmpty())) {
             throw new IllegalArgumentException(
-                    (autoCommit ? "autoCommit" : "instanceId") + " means nothing without a group: set group, too");
+                    (autoCommit ? "autoCommit" : "instanceId") + " requires a consumer group: set group(...)");
         }
         return new ConsumerSettings(
                 start,

@@ -2,10 +2,11 @@
 package io.varve.client;
 
 /**
- * What a consumer is in its group at one moment. <i>Immutable.</i>
+ * A snapshot of a consumer's group membership. <i>Immutable.</i>
  *
- * @param memberId empty as long as it is not a member
- * @param memberEpoch grows with the assignments that it takes up; 0 as long as it has none
- * @param instanceId of a static member; else empty
+ * @param group the group id
+ * @param memberId the member id; empty while the consumer is not a member
+ * @param memberEpoch the member epoch, which increases as the member accepts new assignments; 0 before the first one
+ * @param instanceId the instance id of a static member; otherwise empty
  */
 public record ConsumerGroupMetadata(String group, String memberId, int memberEpoch, String instanceId) {}

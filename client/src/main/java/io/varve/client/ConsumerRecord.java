@@ -5,10 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record that was read. <i>Immutable</i>, as far as its key and value are.
+ * A record that a consumer has read. It is immutable if its key and value are.
  *
- * @param timestampMs milliseconds since the epoch
- * @param leaderEpoch the epoch of the leader that appended it
+ * @param timestampMs the record's timestamp in milliseconds since the Unix epoch
+ * @param leaderEpoch the epoch of the leader that appended the record
+ * @param key the key, or null if the record has none
+ * @param value the value, or null if the record has none
  */
 public record ConsumerRecord<K, V>(
         String topic,
@@ -20,6 +22,7 @@ public record ConsumerRecord<K, V>(
         @Nullable V value,
         List<Header> headers) {
 
+    /** Returns the topic and partition that the record was read from. */
     public TopicPartition topicPartition() {
         return new TopicPartition(topic, partition);
     }

@@ -9,36 +9,40 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** What one poll returned: records by partition, offsets ascending within each. <i>Immutable.</i> */
+/**
+ * The records that one poll returned, grouped by partition and in offset order within each partition. <i>Immutable.</i>
+ */
 public final class ConsumerRecords<K, V> implements Iterable<ConsumerRecord<K, V>> {
     private final Map<TopicPartition, List<ConsumerRecord<K, V>>> byPartition;
     private final int count;
 
-    /** Takes over the lists. */
+    /** Wraps the given records. The lists are not copied, so the caller must not modify them afterwards. */
     public ConsumerRecords(Map<TopicPartition, List<ConsumerRecord<K, V>>> byPartition) {
         this.byPartition = Collections.unmodifiableMap(new LinkedHashMap<>(byPartition));
         this.count = byPartition.values().stream().mapToInt(List::size).sum();
     }
 
+    /** Returns the number of records in all partitions. */
     public int count() {
         return count;
     }
 
+    /** Returns true if there are no records. */
     public boolean isEmpty() {
         return count == 0;
     }
 
-    /** The partitions that have at least one record here. */
+    /** Returns the partitions that have at least one record in this result. */
     public Set<TopicPartition> partitions() {
         return byPartition.keySet();
     }
 
-    /** The records of one partition; empty if there are none. */
+    /** Returns the records of one partition, or an empty list if there are none. */
     public List<ConsumerRecord<K, V>> records(TopicPartition partition) {
         return Collections.unmodifiableList(byPartition.getOrDefault(partition, List.of()));
     }
 
-    /** All records, partition by partition. */
+    /** Iterates over all records, one partition after another. */
     @Override
     public Iterator<ConsumerRecord<K, V>> iterator() {
         if (byPartition.size() == 1) {

@@ -4,10 +4,11 @@ package io.varve.client;
 import java.util.Optional;
 
 /**
- * What became of one topic to create. <i>Immutable.</i>
+ * The result of creating one topic. <i>Immutable.</i>
  *
- * @param topicId a UUID as Kafka prints it (22 characters of URL-safe base64); empty if it failed or was only checked
- * @param error why it failed
+ * @param topicId the topic id, a UUID in Kafka's text format (22 characters of URL-safe Base64); empty if the creation
+ *     failed or was only validated
+ * @param error the failure, or empty on success
  */
 public record CreateTopicResult(
         String name, String topicId, int partitions, int replicationFactor, Optional<VarveException> error) {}

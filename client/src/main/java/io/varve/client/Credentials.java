@@ -3,7 +3,9 @@ package io.varve.client;
 
 import io.varve.client.internal.ClientSettings;
 
-/** Who a client says it is. <i>Immutable.</i> No text of it shows a password. */
+/**
+ * The credentials with which a client authenticates. {@link #toString} never reveals the password. <i>Immutable.</i>
+ */
 public final class Credentials {
 
     private final ClientSettings.Login login;
@@ -12,17 +14,24 @@ public final class Credentials {
         this.login = login;
     }
 
-    /** A user who proves their password without sending it. Over TLS, or within this machine. */
+    /**
+     * Returns credentials for SCRAM authentication, which does not send the password to the node. The client must use
+     * TLS unless the nodes are on the loopback interface.
+     *
+     * @throws IllegalArgumentException if the user name is empty
+     */
     public static Credentials scram(String user, Secret password) {
         if (user.isEmpty()) {
-            throw new IllegalArgumentException("the name of the user is empty");
+            throw new IllegalArgumentException("the user name is empty");
         }
         return new Credentials(new ClientSettings.Login(user, password::reveal));
     }
 
     /**
-     * Whoever can read the data directory of a node on this machine, by the word in its file {@code owner}. Only that node believes
-     * it, and must be the only bootstrap address: for administration, not for records.
+     * Returns credentials for the owner of a local node. The token is the content of the file {@code owner} in the
+     * node's storage directory, so it proves that the caller can read that directory. Only that node accepts the token,
+     * and it must be the only bootstrap address. Use these credentials for administration, not for producing or
+     * consuming.
      */
     public static Credentials owner(String token) {
         return new Credentials(new ClientSettings.Login("", () -> token));

@@ -4,13 +4,13 @@ package io.varve.client;
 import java.time.Instant;
 
 /**
- * What the unclean elections of one partition may have lost since an operator last acknowledged it. Time, leader and epoch are those of
- * the latest election. <i>Immutable.</i>
+ * The records that unclean leader elections of a partition may have lost since an operator last acknowledged a notice.
+ * The time, leader and leader epoch are those of the latest election. <i>Immutable.</i>
  *
- * @param elections how many unclean elections the notice covers
- * @param firstOffsetAtRisk acknowledged records from this offset on may be lost
- * @param logEndOffset the offset at which the leader continued
- * @param knownLostRecords at least this many committed records were lost
+ * @param elections the number of unclean elections that the notice covers
+ * @param firstOffsetAtRisk the first offset from which acknowledged records may have been lost
+ * @param logEndOffset the offset at which the new leader continued the log
+ * @param knownLostRecords a lower bound on the number of committed records that were lost
  */
 public record DataLossNotice(
         TopicPartition partition,

@@ -4,8 +4,9 @@ package io.varve.client;
 import java.util.Optional;
 
 /**
- * What became of one partition whose records were to be deleted up to an offset. <i>Immutable.</i>
+ * The result of deleting records from one partition. <i>Immutable.</i>
  *
- * @param logStartOffset the first offset that still exists; -1 if it failed
+ * @param logStartOffset the log start offset after the deletion, or -1 on failure
+ * @param error the failure, or empty on success
  */
 public record DeleteRecordsResult(TopicPartition partition, long logStartOffset, Optional<VarveException> error) {}

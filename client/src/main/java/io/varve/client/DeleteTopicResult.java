@@ -3,5 +3,9 @@ package io.varve.client;
 
 import java.util.Optional;
 
-/** What became of one topic to delete. <i>Immutable.</i> */
+/**
+ * The result of deleting one topic. <i>Immutable.</i>
+ *
+ * @param error the failure, or empty on success
+ */
 public record DeleteTopicResult(String name, Optional<VarveException> error) {}

@@ -4,9 +4,9 @@ package io.varve.client;
 import java.util.Optional;
 
 /**
- * What became of the election of one partition's leader. <i>Immutable.</i>
+ * The result of a leader election for one partition. <i>Immutable.</i>
  *
- * @param leader node id of the leader now; 0 for none
- * @param error why it failed
+ * @param leader the node id of the current leader, or 0 if there is none
+ * @param error the failure, or empty on success
  */
 public record ElectionResult(TopicPartition partition, int leader, int leaderEpoch, Optional<VarveException> error) {}

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
-/** The broad kind of a failure, for programs that need not know every reason. Names are the canonical RPC codes. */
+/**
+ * The category of a failure, for applications that do not need to handle each {@link VarveException#reason}. The names
+ * are the canonical gRPC status codes.
+ */
 public enum ErrorCode {
     CANCELLED,
     UNKNOWN,

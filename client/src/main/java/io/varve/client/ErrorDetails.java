@@ -5,18 +5,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that is known about one failure. <i>Immutable.</i>
+ * The details of a failure. <i>Immutable.</i>
  *
- * @param code the broad kind
- * @param reason a name of the list in {@code varve/v1/error.proto}, the constants of Kafka's {@code Errors} where one
- *     exists, for example {@code NOT_LEADER_OR_FOLLOWER}; failures found by the client itself use the same list where
- *     it has the condition
- * @param message one sentence that names the thing and the numbers
- * @param hint the way out; empty when there is nothing to add
- * @param retriable whether the same request may succeed later without being changed
- * @param outcome whether it may have been applied
- * @param metadata detail for programs: topic, partition, broker, limit, actual, ...
- * @param cause what was caught below, if anything
+ * @param code the category of the failure
+ * @param reason a reason code from {@code varve/v1/error.proto}, such as {@code NOT_LEADER_OR_FOLLOWER}. Where Kafka
+ *     has the same error, the code is the name of Kafka's {@code Errors} constant. Failures that the client detects use
+ *     the same codes where one applies
+ * @param message a human-readable description
+ * @param hint how to resolve the failure; empty if there is no hint
+ * @param retriable true if the same request may succeed later
+ * @param outcome whether the operation may have been applied
+ * @param metadata machine-readable details, with keys such as {@code topic}, {@code partition}, {@code broker},
+ *     {@code limit} and {@code actual}
+ * @param cause the underlying exception, or null if there is none
  */
 public record ErrorDetails(
         ErrorCode code,
@@ -32,12 +33,12 @@ public record ErrorDetails(
         metadata = Map.copyOf(metadata);
     }
 
-    /** The same failure, of which less is certain or more: with another outcome. */
+    /** Returns a copy with a different outcome. */
     public ErrorDetails withOutcome(Outcome other) {
         return new ErrorDetails(code, reason, message, hint, retriable, other, metadata, cause);
     }
 
-    /** The same failure told in another sentence. */
+    /** Returns a copy with a different message. */
     public ErrorDetails withMessage(String other) {
         return new ErrorDetails(code, reason, other, hint, retriable, outcome, metadata, cause);
     }

@@ -4,11 +4,11 @@ package io.varve.client;
 import java.util.List;
 
 /**
- * What is the matter with something. <i>Immutable.</i>
+ * The diagnosis of a topic, partition, node or consumer group. <i>Immutable.</i>
  *
- * @param summary what it is like, as a sentence
- * @param problems what is wrong, the worst first; none when all is well
- * @param notices what else is worth knowing, such as a move under way
+ * @param summary a sentence that describes the current state
+ * @param problems the problems, most severe first; empty if the subject is healthy
+ * @param notices other relevant conditions, such as a reassignment in progress
  */
 public record Explanation(String summary, List<ClusterHealth.Problem> problems, List<ClusterHealth.Problem> notices) {
     public Explanation {

@@ -10,12 +10,14 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * A group of consumers: who is in it, and how far it is. <i>Immutable.</i>
+ * The members, committed offsets and lag of a consumer group. <i>Immutable.</i>
  *
- * @param epoch grows with every change of members, subscriptions or partitions
- * @param assignor how partitions are shared out; may be empty for a group without members
- * @param positions of every partition that has a position or a member, ordered by topic and partition
- * @param error set when the group could not be described; then nothing but its id means anything
+ * @param listing the group's id, state, type and coordinator
+ * @param epoch the group epoch, which increases with every change of members, subscriptions or partitions
+ * @param assignor the partition assignor; may be empty if the group has no members
+ * @param positions the progress in each partition that has a committed offset or is assigned to a member, ordered by
+ *     topic and partition
+ * @param error present if the group could not be described, in which case only the group id is valid
  */
 public record GroupDescription(
         GroupListing listing,
@@ -30,14 +32,14 @@ public record GroupDescription(
     }
 
     /**
-     * A consumer of the group.
+     * A member of the group.
      *
-     * @param instanceId of a static member; else empty
-     * @param clientId as the client calls itself
-     * @param host where it calls from
-     * @param epoch the last assignment that it has taken up
-     * @param topics names of those that it is subscribed to
-     * @param topicPattern that it is subscribed to; empty for none
+     * @param instanceId the instance id of a static member; otherwise empty
+     * @param clientId the client id that the member reports
+     * @param host the host from which the member connects
+     * @param epoch the member epoch, which identifies the last assignment that the member accepted
+     * @param topics the names of the subscribed topics
+     * @param topicPattern the subscribed pattern; empty if there is none
      */
     public record Member(
             String memberId,
@@ -56,8 +58,8 @@ public record GroupDescription(
     /**
      * The partitions of a member.
      *
-     * @param current those that it reads
-     * @param target those that it is to read when all members have given up what they must
+     * @param current the partitions that the member consumes now
+     * @param target the partitions that the member will consume when the rebalance is complete
      */
     public record Assignment(List<TopicPartition> current, List<TopicPartition> target) {
         public Assignment {
@@ -67,14 +69,14 @@ public record GroupDescription(
     }
 
     /**
-     * How far the group is with a partition.
+     * The progress of the group in one partition.
      *
-     * @param committed empty if nothing was
-     * @param endOffset end of the partition's committed records (exclusive); empty if not known
-     * @param lag records that are still to be read; empty if not known
-     * @param lagTime how long the next record to be read has waited, zero without lag; empty if not known
-     * @param memberId who reads the partition; empty for nobody
-     * @param error why the lag is not known, although it was asked for
+     * @param committed the committed offset; empty if there is none
+     * @param endOffset the partition's high watermark; empty if unknown
+     * @param lag the number of records that the group has yet to consume; empty if unknown
+     * @param lagTime the age of the next record to consume, or zero if there is no lag; empty if unknown
+     * @param memberId the member to which the partition is assigned; empty if it is unassigned
+     * @param error present if the lag was requested but could not be computed
      */
     public record Position(
             Optional<OffsetAndMetadata> committed,

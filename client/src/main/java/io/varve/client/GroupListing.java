@@ -2,10 +2,10 @@
 package io.varve.client;
 
 /**
- * A group of consumers in a list. <i>Immutable.</i>
+ * A summary of a consumer group. <i>Immutable.</i>
  *
- * @param group its id
- * @param type {@code consumer}, or {@code classic} when its members speak Kafka's older protocol
- * @param coordinator id of the node that looks after it
+ * @param group the group id
+ * @param type {@code consumer}, or {@code classic} if the members use Kafka's classic group protocol
+ * @param coordinator the node id of the group's coordinator
  */
 public record GroupListing(String group, GroupState state, String type, int coordinator) {}

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
-/** What a group of consumers is doing. */
+/** The state of a consumer group. */
 public enum GroupState {
-    /** It has no members; it may have positions. */
+    /** The group has no members. It may have committed offsets. */
     EMPTY,
-    /** A new assignment is about to be made. */
+    /** The coordinator is about to compute a new assignment. */
     ASSIGNING,
-    /** Members give up and take over partitions. */
+    /** A rebalance is in progress: members are giving up and taking over partitions. */
     RECONCILING,
-    /** Every member has what it is meant to have. */
+    /** Every member has its target assignment. */
     STABLE,
-    /** Deleted a moment ago. */
+    /** The group has just been deleted. */
     DEAD,
-    /** Something that this version of the client does not know. */
+    /** A value that this version of the client does not know. */
     UNKNOWN
 }

@@ -7,17 +7,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A name and a value beside a record. The array is not copied: leave it alone once it is here.
+ * A record header. The value array is not copied, so the caller must not modify it afterwards.
  *
- * @param key never null; need not be unique within a record
- * @param value may be null
+ * @param key the header's name, which must not be null; a record may have several headers with the same name
+ * @param value the header's value, which may be null
  */
 public record Header(String key, byte @Nullable [] value) {
     public Header {
         Objects.requireNonNull(key, "header key");
     }
 
-    /** A header with the text's UTF-8 bytes. */
+    /** Creates a header whose value is the UTF-8 encoding of a string. */
     public static Header of(String key, String value) {
         return new Header(key, value.getBytes(StandardCharsets.UTF_8));
     }

@@ -4,9 +4,9 @@ package io.varve.client;
 import java.util.Optional;
 
 /**
- * What became of one of the things that a call was to do something with. <i>Immutable.</i>
+ * The result for one item of a batch operation. <i>Immutable.</i>
  *
- * @param item as it was named in the call: a partition, a group, a member
- * @param error why it failed
+ * @param item the partition, group or member, as it was named in the request
+ * @param error the failure, or empty on success
  */
 public record ItemResult<T>(T item, Optional<VarveException> error) {}

@@ -4,10 +4,11 @@ package io.varve.client;
 import java.util.List;
 
 /**
- * A list that parts may be missing from, because somebody could not be asked or a name is not there. <i>Immutable.</i>
+ * A list that may be incomplete because a node could not be reached or a requested name does not exist.
+ * <i>Immutable.</i>
  *
- * @param found what there is to see
- * @param errors one for each part that is missing; none when the list is complete
+ * @param found the items that were found
+ * @param errors one error for each missing part; empty if the list is complete
  */
 public record Listed<T>(List<T> found, List<VarveException> errors) {
     public Listed {
@@ -16,9 +17,9 @@ public record Listed<T>(List<T> found, List<VarveException> errors) {
     }
 
     /**
-     * What was found, if nothing is missing.
+     * Returns the items, provided that the list is complete.
      *
-     * @throws VarveException the first of the errors
+     * @throws VarveException the first error, if there are any
      */
     public List<T> all() {
         if (!errors.isEmpty()) {

@@ -2,11 +2,12 @@
 package io.varve.client;
 
 /**
- * A position turned into an offset. <i>Immutable.</i>
+ * The result of an offset lookup. <i>Immutable.</i>
  *
- * @param timestampMs of the record found by its time; {@link #NO_TIMESTAMP} if the position is not a time or no record
- *     is that late (then the offset is the end)
+ * @param timestampMs the timestamp of the record that a lookup by time found. It is {@link #NO_TIMESTAMP} for other
+ *     lookups, and if all records are older than the requested time, in which case the offset is the high watermark
  */
 public record ListedOffset(long offset, long timestampMs, int leaderEpoch) {
+    /** The value of {@link #timestampMs()} if the result has no timestamp. */
     public static final long NO_TIMESTAMP = -1;
 }

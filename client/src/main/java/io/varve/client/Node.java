@@ -4,9 +4,11 @@ package io.varve.client;
 /**
  * A node of the cluster. <i>Immutable.</i>
  *
- * @param id from 1
- * @param host as advertised by the listener that was asked
- * @param rack empty for none
- * @param fenced a fenced node leads nothing and takes part in nothing until it has caught up
+ * @param id the node id, which is at least 1
+ * @param host the advertised host of the listener that received the request
+ * @param port the advertised port of that listener
+ * @param rack the node's rack; empty if it has none
+ * @param fenced true if the node is fenced; a fenced node leads no partitions and does not participate until it has
+ *     caught up
  */
 public record Node(int id, String host, int port, String rack, boolean fenced) {}

@@ -5,13 +5,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * A registered node as operators see it. <i>Immutable.</i>
+ * The state of a registered node. <i>Immutable.</i>
  *
- * @param controller whether it is the active controller
- * @param voter whether it has a vote in the metadata quorum
- * @param brokerEpoch grows with every registration
- * @param directoryId which disk, a UUID as Kafka prints it
- * @param disk of its data directory; empty when the node could not be asked
+ * @param controller true if the node is the active controller
+ * @param voter true if the node is a voter of the metadata quorum
+ * @param brokerEpoch the node epoch, which increases with every registration
+ * @param directoryId the id of the node's storage directory, a UUID in Kafka's text format
+ * @param disk the state of the storage directory's disk; empty if the node could not be reached
  */
 public record NodeDescription(
         Node node,
@@ -23,36 +23,36 @@ public record NodeDescription(
         Partitions partitions,
         Optional<Disk> disk) {
 
-    /** What a node is doing. */
+    /** The status of a node. */
     public enum Status {
-        /** Takes part. */
+        /** The node is registered and not fenced. */
         ALIVE,
-        /** Not heard by the controller, or still catching up with it. */
+        /** The controller receives no heartbeats from the node, or the node is still catching up with the metadata. */
         FENCED,
-        /** On its way out; leads nothing any more. */
+        /** The node is shutting down gracefully and no longer leads partitions. */
         SHUTTING_DOWN,
-        /** Its data directory failed; fenced until it is started again. */
+        /** The node's storage directory has failed. The node is fenced until it restarts. */
         DIRECTORY_OFFLINE,
-        /** Something that this version of the client does not know. */
+        /** A value that this version of the client does not know. */
         UNKNOWN
     }
 
     /**
-     * How many partitions it has.
+     * The partition counts of a node.
      *
-     * @param led by it
-     * @param held by it, led or not
-     * @param inSync held by it and in sync
+     * @param led the number of partitions that the node leads
+     * @param held the number of replicas that the node hosts, as leader or follower
+     * @param inSync the number of those replicas that are in the ISR
      */
     public record Partitions(int led, int held, int inSync) {}
 
     /**
-     * The disk of a data directory, as its node tells.
+     * The state of a storage directory's disk, as reported by its node.
      *
-     * @param freeBytes what is left for the node; empty when it could not find out
-     * @param softWatermarkBytes with less left, producers are slowed down
-     * @param hardWatermarkBytes with less left, records are refused
-     * @param message one sentence when the status is not {@link DiskStatus#OK}; else empty
+     * @param freeBytes the free space available to the node; empty if the node could not determine it
+     * @param softWatermarkBytes the free space below which producers are throttled
+     * @param hardWatermarkBytes the free space below which writes are rejected
+     * @param message an explanation if the status is not {@link DiskStatus#OK}; otherwise empty
      */
     public record Disk(
             String directory,
@@ -62,16 +62,17 @@ public record NodeDescription(
             long hardWatermarkBytes,
             String message) {}
 
-    /** Whether a disk takes records. */
+    /** Whether a disk accepts writes. */
     public enum DiskStatus {
+        /** The disk accepts writes. */
         OK,
-        /** Producers are slowed down. */
+        /** Free space is below the soft watermark, and producers are throttled. */
         NEARLY_FULL,
-        /** Records are refused; everything else goes on. */
+        /** The disk has too little free space. Records are rejected; other operations continue. */
         FULL,
-        /** A write failed: nothing there is used until the node is started again. */
+        /** A write has failed. The node does not use the directory until it restarts. */
         OFFLINE,
-        /** Something that this version of the client does not know. */
+        /** A value that this version of the client does not know. */
         UNKNOWN
     }
 }

@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
-/** What a node is to do beside keeping what it has. */
+/** Whether a node leads partitions and receives new replicas. See {@link AdminPlacement#setDuty}. */
 public enum NodeDuty {
-    /** It leads, and gets new replicas. */
+    /** Normal operation: the node leads partitions and receives new replicas. */
     ALL,
-    /** Others lead where they can, as before maintenance. Ends when the node starts again. */
+    /**
+     * Leadership moves to other nodes where possible, for example before maintenance. This ends when the node restarts.
+     */
     FOLLOW,
-    /** Others lead where they can, and it gets no new replicas. Lasts until it is told otherwise. */
+    /**
+     * The node is being decommissioned: leadership moves to other nodes where possible, and the node receives no new
+     * replicas. This lasts until another duty is set.
+     */
     LEAVE
 }

@@ -2,11 +2,11 @@
 package io.varve.client;
 
 /**
- * A position that a group keeps for a partition. <i>Immutable.</i>
+ * A consumer group's committed offset for one partition. <i>Immutable.</i>
  *
- * @param offset of the next record to be read
- * @param leaderEpoch of the record before it, as {@link ConsumerRecord#leaderEpoch} has it; 0 if not known
- * @param metadata anything that the program wants to find again beside it; empty for nothing
+ * @param offset the offset of the next record to read, which must not be negative
+ * @param leaderEpoch the {@link ConsumerRecord#leaderEpoch} of the preceding record, or 0 if unknown
+ * @param metadata application-defined text that is stored with the offset; may be empty
  */
 public record OffsetAndMetadata(long offset, int leaderEpoch, String metadata) {
     public OffsetAndMetadata {
@@ -15,11 +15,12 @@ public record OffsetAndMetadata(long offset, int leaderEpoch, String metadata) {
         }
     }
 
+    /** Returns an offset without a leader epoch or metadata. */
     public static OffsetAndMetadata of(long offset) {
         return new OffsetAndMetadata(offset, 0, "");
     }
 
-    /** The position behind a record that is done with. */
+    /** Returns the offset to commit after a record has been processed: the record's offset plus one. */
     public static OffsetAndMetadata after(ConsumerRecord<?, ?> record) {
         return new OffsetAndMetadata(record.offset() + 1, record.leaderEpoch(), "");
     }

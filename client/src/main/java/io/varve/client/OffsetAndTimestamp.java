@@ -2,9 +2,9 @@
 package io.varve.client;
 
 /**
- * An offset found by its time. <i>Immutable.</i>
+ * The result of an offset lookup by timestamp. <i>Immutable.</i>
  *
- * @param timestampMs the timestamp of the record at the offset, in milliseconds since the epoch
- * @param leaderEpoch the leader's epoch when it answered
+ * @param timestampMs the timestamp of the record at the offset, in milliseconds since the Unix epoch
+ * @param leaderEpoch the epoch of the leader that answered the lookup
  */
 public record OffsetAndTimestamp(long offset, long timestampMs, int leaderEpoch) {}

@@ -5,11 +5,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What became of one position that was to be moved. <i>Immutable.</i>
+ * The result of resetting a group's committed offset for one partition. <i>Immutable.</i>
  *
- * @param oldOffset where the group was; empty if it had no position
- * @param newOffset where it is now, or would be; empty if it failed
- * @param error why it failed
+ * @param oldOffset the committed offset before the reset; empty if there was none
+ * @param newOffset the committed offset after the reset, or the offset that a preview would commit; empty on failure
+ * @param error the failure, or empty on success
  */
 public record OffsetResetResult(
         TopicPartition partition, OptionalLong oldOffset, OptionalLong newOffset, Optional<VarveException> error) {}

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
-/** Which records wait for one another when several threads handle them. */
+/** Which records a {@link Subscription} with several listener threads processes in order. */
 public enum Order {
-    /** Those of a partition, one after the other: no more threads have work than there are partitions. */
+    /**
+     * Records of the same partition are processed one at a time, in order. Concurrency is limited to the number of
+     * assigned partitions.
+     */
     PARTITION,
-    /** Those of a key, one after the other; those without a key wait for nobody. */
+    /** Records with the same key are processed one at a time, in order. Records without a key are not ordered. */
     KEY,
-    /** None. */
+    /** Records are processed concurrently, in any order. */
     NONE
 }

@@ -1,13 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
-/** What a consumer does when its position is outside what the partition has, by retention or by a wrong seek. */
+/**
+ * What a consumer does when its position is outside the partition's log, for example because retention deleted the
+ * records or a seek used an invalid offset.
+ */
 public enum OutOfRange {
     /**
-     * {@link Consumer#poll} throws {@link io.varve.client.errors.OffsetOutOfRangeException}, or
-     * {@link io.varve.client.errors.LogTruncationException} if records that were read are gone; a seek goes on.
+     * {@link Consumer#poll} throws an exception until the application seeks. It throws
+     * {@link io.varve.client.errors.OffsetOutOfRangeException} if the position is out of range,
+     * {@link io.varve.client.errors.LogTruncationException} if records that the consumer has read were truncated, and
+     * {@link io.varve.client.errors.UnknownTopicIdException} if the topic was deleted and recreated.
      */
     FAIL,
-    /** Goes on at the nearest offset that exists, and logs a warning with both numbers. The default. */
+    /**
+     * The consumer continues at the nearest existing offset and logs a warning with both offsets. If the topic was
+     * deleted and recreated, it continues at the beginning. This is the default.
+     */
     NEAREST_AND_REPORT
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
-/** Whether an operation that failed may have taken effect. */
+/** Whether a failed operation may have taken effect. */
 public enum Outcome {
-    /** Nothing happened, and nothing will. */
+    /** The operation was not applied and never will be. */
     NOT_APPLIED,
-    /** It may have been applied, now or later. Repeating it may do it twice. */
+    /** The operation may have been applied, or may still be applied later. Repeating it may apply it twice. */
     INDETERMINATE
 }

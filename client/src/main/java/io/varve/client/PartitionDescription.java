@@ -4,13 +4,13 @@ package io.varve.client;
 import java.util.List;
 
 /**
- * A partition as its leader sees it. <i>Immutable.</i>
+ * A partition as seen by its leader. <i>Immutable.</i>
  *
- * @param leader the leader's node id; 0 for none
- * @param leaderEpoch from 1; 0 for none
+ * @param leader the node id of the leader, or 0 if there is none
+ * @param leaderEpoch the leader epoch, which starts at 1; 0 if there is none
  * @param partitionEpoch the version of the partition's metadata
- * @param sizeBytes of the leader's log
- * @param status {@code ok}, or the reason why not
+ * @param sizeBytes the size of the leader's log
+ * @param status {@code ok}, or the reason why the partition is not healthy
  */
 public record PartitionDescription(
         int partition,
@@ -23,11 +23,11 @@ public record PartitionDescription(
         String status) {
 
     /**
-     * Node ids by role.
+     * The node ids of a partition's replicas.
      *
-     * @param replicas all of them, the preferred leader first
-     * @param isr those in sync
-     * @param elr those eligible to lead although not in sync
+     * @param replicas all replicas, with the preferred leader first
+     * @param isr the in-sync replicas
+     * @param elr the eligible leader replicas, which are outside the ISR but can be elected without data loss
      */
     public record ReplicaSets(List<Integer> replicas, List<Integer> isr, List<Integer> elr) {
         public ReplicaSets {
@@ -38,12 +38,12 @@ public record PartitionDescription(
     }
 
     /**
-     * Where the log begins and ends; ends are exclusive.
+     * The offsets of the leader's log. End offsets and the high watermark are exclusive.
      *
      * @param logStartOffset the first offset that still exists
-     * @param highWatermark end of the committed records
-     * @param logEndOffset end of the log
-     * @param flushedEndOffset end of what is on the leader's disk
+     * @param highWatermark the offset after the last committed record
+     * @param logEndOffset the offset after the last appended record
+     * @param flushedEndOffset the offset after the last record that the leader has flushed to disk
      */
     public record Offsets(long logStartOffset, long highWatermark, long logEndOffset, long flushedEndOffset) {}
 }

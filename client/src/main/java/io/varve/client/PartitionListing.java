@@ -2,13 +2,13 @@
 package io.varve.client;
 
 /**
- * A partition in a list, as the metadata has it. <i>Immutable.</i>
+ * The metadata and health of a partition. <i>Immutable.</i>
  *
- * @param leader the leader's node id; 0 for none
- * @param leaderEpoch grows with every election of a leader
- * @param partitionEpoch grows with every change of leader or in-sync set
- * @param minInsyncReplicas how many must be in sync for a write with {@link Acks#ALL}
- * @param status the worst that holds
+ * @param leader the node id of the leader, or 0 if there is none
+ * @param leaderEpoch the leader epoch, which increases with every leader election
+ * @param partitionEpoch the partition epoch, which increases with every change of the leader or the ISR
+ * @param minInsyncReplicas the minimum ISR size for writes with {@link Acks#ALL}
+ * @param status the most severe status that applies
  */
 public record PartitionListing(
         TopicPartition partition,
@@ -19,16 +19,17 @@ public record PartitionListing(
         int minInsyncReplicas,
         Status status) {
 
-    /** How a partition is. */
+    /** The health of a partition. */
     public enum Status {
+        /** The partition has a leader, and all replicas are in the ISR. */
         OK,
-        /** Fewer replicas in sync than there are. */
+        /** At least one replica is outside the ISR. */
         UNDER_REPLICATED,
-        /** Fewer replicas in sync than {@code min.insync.replicas}: writes with {@link Acks#ALL} are refused. */
+        /** The ISR is smaller than {@code min.insync.replicas}, so writes with {@link Acks#ALL} are rejected. */
         UNDER_MIN_ISR,
-        /** Without a leader: it can be neither read nor written. */
+        /** The partition has no leader and can be neither read nor written. */
         OFFLINE,
-        /** Something that this version of the client does not know. */
+        /** A value that this version of the client does not know. */
         UNKNOWN
     }
 }

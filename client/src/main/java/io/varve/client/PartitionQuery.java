@@ -5,31 +5,34 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Which partitions are wanted: {@link #ALL}, or fewer, as in {@code ALL.ofTopics("orders").where(OFFLINE)}.
- * <i>Immutable.</i>
+ * A filter for {@link AdminCluster#findPartitions}. Start with {@link #ALL} and narrow it, for example
+ * {@code ALL.ofTopics("orders").where(OFFLINE)}. <i>Immutable.</i>
  *
- * @param topics names; none for all topics
- * @param conditions at least one of them holds; none for any partition
- * @param leader id of the node that leads them; 0 for any
- * @param replica id of a node that holds them; 0 for any
- * @param includeInternal also those of internal topics, such as {@code __consumer_offsets}
+ * @param topics the topic names; empty for all topics
+ * @param conditions the conditions, of which a partition must meet at least one; empty for no restriction
+ * @param leader the id of the node that must lead the partition, or 0 for any node
+ * @param replica the id of a node that must host a replica, or 0 for any node
+ * @param includeInternal true to include internal topics such as {@code __consumer_offsets}
  */
 public record PartitionQuery(
         List<String> topics, Set<Condition> conditions, int leader, int replica, boolean includeInternal) {
-    /** Every partition of users' topics. */
+    /** Matches every partition, except those of internal topics. */
     public static final PartitionQuery ALL = new PartitionQuery(List.of(), Set.of(), 0, 0, false);
 
-    /** What a partition may be looked for by. */
+    /** A condition by which partitions can be filtered. */
     public enum Condition {
-        /** Fewer replicas in sync than there are. */
+        /** At least one replica is outside the ISR. */
         UNDER_REPLICATED,
-        /** Fewer replicas in sync than {@code min.insync.replicas}. */
+        /** The ISR is smaller than {@code min.insync.replicas}. */
         UNDER_MIN_ISR,
-        /** Exactly {@code min.insync.replicas} in sync, of more replicas: the next one that is lost stops writes. */
+        /**
+         * The ISR has exactly {@code min.insync.replicas} members, although the partition has more replicas. Losing one
+         * more in-sync replica stops writes with {@link Acks#ALL}.
+         */
         AT_MIN_ISR,
-        /** No leader. */
+        /** The partition has no leader. */
         OFFLINE,
-        /** Led by another node than the first replica. */
+        /** The leader is not the first replica. */
         NOT_PREFERRED_LEADER
     }
 
@@ -38,27 +41,27 @@ public record PartitionQuery(
         conditions = Set.copyOf(conditions);
     }
 
-    /** Only those of these topics. */
+    /** Returns a copy that matches only partitions of the given topics. */
     public PartitionQuery ofTopics(String... names) {
         return new PartitionQuery(List.of(names), conditions, leader, replica, includeInternal);
     }
 
-    /** Only those that at least one of these holds for. */
+    /** Returns a copy that matches only partitions that meet at least one of the conditions. */
     public PartitionQuery where(Condition... any) {
         return new PartitionQuery(topics, Set.of(any), leader, replica, includeInternal);
     }
 
-    /** Only those that this node leads. */
+    /** Returns a copy that matches only partitions that the given node leads. */
     public PartitionQuery ledBy(int nodeId) {
         return new PartitionQuery(topics, conditions, nodeId, replica, includeInternal);
     }
 
-    /** Only those that this node holds. */
+    /** Returns a copy that matches only partitions with a replica on the given node. */
     public PartitionQuery heldBy(int nodeId) {
         return new PartitionQuery(topics, conditions, leader, nodeId, includeInternal);
     }
 
-    /** Also those of the cluster's own topics. */
+    /** Returns a copy that also matches partitions of internal topics. */
     public PartitionQuery withInternal() {
         return new PartitionQuery(topics, conditions, leader, replica, true);
     }

@@ -5,16 +5,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a plan is to reach: {@link #EVEN}, or something else, as in {@code EVEN.without(4)}. <i>Immutable.</i>
+ * The goal for which {@link AdminPlacement#plan} computes reassignments. Start with {@link #EVEN} and adjust it, for
+ * example {@code EVEN.without(4)}. <i>Immutable.</i>
  *
- * @param topics names; none for all topics
- * @param leavingNodes ids of nodes that are to hold nothing, beside those whose duty is {@link NodeDuty#LEAVE}
- * @param onlyLeaving whether nothing moves but what must leave a node
- * @param replicationFactor replicas that each partition is to have; 0 for as many as it has
+ * @param topics the topics whose partitions may move; empty for all topics
+ * @param leavingNodes the ids of the nodes from which all replicas are moved, in addition to nodes whose duty is
+ *     {@link NodeDuty#LEAVE}
+ * @param onlyLeaving true to move only the replicas that must leave a node
+ * @param replicationFactor the target replication factor, or 0 to keep the current one
  */
 public record PlacementGoal(
         List<String> topics, Set<Integer> leavingNodes, boolean onlyLeaving, int replicationFactor) {
-    /** Every node holds and leads about the same. */
+    /** Balances replicas and leaders evenly across the nodes. */
     public static final PlacementGoal EVEN = new PlacementGoal(List.of(), Set.of(), false, 0);
 
     public PlacementGoal {
@@ -22,17 +24,17 @@ public record PlacementGoal(
         leavingNodes = Set.copyOf(leavingNodes);
     }
 
-    /** Only partitions of these topics move. */
+    /** Returns a copy that moves only partitions of the given topics. */
     public PlacementGoal ofTopics(String... names) {
         return new PlacementGoal(List.of(names), leavingNodes, onlyLeaving, replicationFactor);
     }
 
-    /** These nodes end with nothing, and nothing else moves. */
+    /** Returns a copy that moves all replicas off the given nodes, and moves nothing else. */
     public PlacementGoal without(Integer... nodes) {
         return new PlacementGoal(topics, Set.of(nodes), true, replicationFactor);
     }
 
-    /** With so many replicas. */
+    /** Returns a copy with a target replication factor. */
     public PlacementGoal replicated(int factor) {
         return new PlacementGoal(topics, leavingNodes, onlyLeaving, factor);
     }

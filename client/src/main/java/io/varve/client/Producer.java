@@ -6,56 +6,84 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Appends records to topics. Records are collected into one batch per partition and sent when the batch is full or has
- * lingered long enough; failures that may pass are retried until the delivery timeout. An idempotent producer (the
- * default) stores each record once and in order within its partition, however often it retries.
+ * A client that appends records to topics. Create one with {@link VarveClient#producer()}.
  *
- * <p>Every failure is reported through the future or callback, as a {@link VarveException} whose
- * {@link VarveException#outcome()} says whether the record may have been stored all the same. Futures and callbacks
- * complete exactly once, in order within a partition, on a thread of the producer that runs nothing but user code.
+ * <pre>{@code
+ * try (Producer<String, String> producer = client.producer(Serde.string(), Serde.string()).build()) {
+ *     RecordMetadata metadata = producer.sendSync(ProducerRecord.of("orders", "order-1", "honey"));
+ * }
+ * }</pre>
  *
- * <p><i>Thread-safe.</i>
+ * <p>The producer collects records in one batch per partition, and sends a batch when it is full or its linger time has
+ * passed. It retries retriable failures until the delivery timeout expires. An idempotent producer, which is the
+ * default, stores each record once and in order within its partition, regardless of retries.
+ *
+ * <p>A failed send is reported through its future or callback as a {@link VarveException}, whose
+ * {@link VarveException#outcome()} states whether the record may have been stored nevertheless. Futures and callbacks
+ * complete exactly once, in order within each partition, on the producer's callback thread, which runs only application
+ * code. A record that is rejected before it joins a batch, for example because it cannot be serialized, fails out of
+ * order, and its future may already have failed when {@code send} returns.
+ *
+ * <p><i>Thread-safe.</i> Several threads can share one producer.
  */
 public interface Producer<K, V> extends AutoCloseable {
     /**
-     * Takes a record, and returns without waiting for its outcome. While the buffer memory is taken it waits for room, up to
-     * {@link ProducerBuilder#maxBlock}; an interrupt or {@link #close()} ends that wait, and the record has failed. Inside a
-     * callback nothing is waited for: without room the record fails at once.
+     * Sends a record asynchronously and returns a future for its result.
      *
-     * @throws IllegalStateException after {@link #close()}
+     * <p>If the buffer memory is exhausted, the method blocks for up to {@link ProducerBuilder#maxBlock}. The record
+     * fails if that time expires, the thread is interrupted or the producer is closed. Inside a callback the method
+     * does not block, and the record fails immediately. {@link ProducerBuilder#onBufferFull} changes this behaviour.
+     *
+     * @throws IllegalStateException if the producer is closed
      */
     CompletableFuture<RecordMetadata> send(ProducerRecord<K, V> record);
 
-    /** As {@link #send(ProducerRecord)}, telling a callback instead of completing a future. */
+    /** Sends a record like {@link #send(ProducerRecord)}, and reports the result to a callback instead of a future. */
     void send(ProducerRecord<K, V> record, SendCallback callback);
 
     /**
-     * Sends and waits for the outcome, without lingering.
+     * Sends a record without lingering, and blocks until it is acknowledged or has failed.
      *
-     * @throws VarveException as the future would have failed
+     * @throws VarveException if the send fails
+     * @throws IllegalStateException if the producer is closed, or the method is called from a send callback
      */
     RecordMetadata sendSync(ProducerRecord<K, V> record);
 
-    /** One future for each record, in the same order. Not atomic: some may fail while others succeed. */
+    /**
+     * Sends several records and returns one future per record, in the same order. The operation is not atomic: some
+     * records may fail while others succeed.
+     */
     List<CompletableFuture<RecordMetadata>> sendAll(List<ProducerRecord<K, V>> records);
 
-    /** Sends what lingers and waits until every record sent before this call has its outcome, good or bad. */
+    /**
+     * Sends all buffered records without lingering, and blocks until every record that was sent before this call has
+     * succeeded or failed. Failures are reported through the records' futures and callbacks, not by this method.
+     *
+     * @throws IllegalStateException if the method is called from a send callback
+     */
     void flush();
 
-    /** The partitions of a topic, ordered by number. */
+    /**
+     * Fetches the metadata of a topic's partitions, ordered by partition number.
+     *
+     * @throws VarveException if the topic does not exist or its metadata cannot be fetched
+     */
     List<PartitionInfo> partitionsFor(String topic);
 
-    /** Counts since the producer was built. */
+    /** Returns a snapshot of the producer's counters. */
     ProducerMetrics metrics();
 
-    /** As {@link #close(Duration)} with the delivery timeout. */
+    /** Closes the producer like {@link #close(Duration)}, and waits for up to the delivery timeout. */
     @Override
     void close();
 
     /**
-     * Takes no more records, waits up to the timeout for those under way, then fails the rest: as indeterminate where
-     * they may be stored. With {@link Acks#NONE} it waits until the nodes have read what was sent; only a connection that
-     * fails, or the timeout, loses records then. When this returns no thread of the producer is left. May be called again.
+     * Closes the producer and stops its threads. The producer accepts no more records, waits up to the timeout for
+     * pending records, and then fails the rest. A failed record that may have been stored has the outcome
+     * {@link Outcome#INDETERMINATE}. Closing a closed producer has no effect.
+     *
+     * <p>With {@link Acks#NONE}, the method waits until the nodes have read everything that was sent, so closing loses
+     * records only if a connection fails or the timeout expires.
      */
     void close(Duration timeout);
 }

@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Settings of a {@link Producer}; all have defaults. <i>Not thread-safe.</i> */
+/**
+ * Configures a {@link Producer}. Obtain a builder from {@link VarveClient#producer()}. Every setting is optional.
+ * <i>Not thread-safe.</i>
+ */
 public final class ProducerBuilder<K, V> {
     private static final Duration MAX_BLOCK = Duration.ofSeconds(60);
 
@@ -28,15 +31,18 @@ public final class ProducerBuilder<K, V> {
         this.factory = factory;
     }
 
-    /** When a record counts as taken; {@link Acks#ALL} unless set. Anything else turns idempotence off. */
+    /**
+     * Sets when the leader acknowledges a record. The default is {@link Acks#ALL}. Any other value disables
+     * idempotence.
+     */
     public ProducerBuilder<K, V> acks(Acks value) {
         acks = value;
         return this;
     }
 
     /**
-     * Whether each record is stored once and in order however often it is retried; on unless set, or unless acks are
-     * not {@link Acks#ALL}.
+     * Sets whether each record is stored once and in order regardless of retries, like Kafka's
+     * {@code enable.idempotence}. Idempotence requires {@link Acks#ALL}, and with that value it is enabled by default.
      */
     public ProducerBuilder<K, V> idempotent(boolean value) {
         idempotent = value;
@@ -44,43 +50,54 @@ public final class ProducerBuilder<K, V> {
     }
 
     /**
-     * How long a batch that is not full waits for more records; 2 ms unless set, zero for not at all. Longer than that it
-     * gathers while the one before it, of the same partition, is not acknowledged yet.
+     * Sets how long a batch that is not full waits for more records, like Kafka's {@code linger.ms}. The default is 2
+     * ms, the maximum is 60 seconds, and zero disables lingering. A batch keeps collecting records beyond this time
+     * while the previous batch of its partition is unacknowledged.
      */
     public ProducerBuilder<K, V> linger(Duration value) {
         linger = value;
         return this;
     }
 
-    /** The size in bytes at which a batch is full, before compression; 64 KiB unless set. */
+    /**
+     * Sets the uncompressed size in bytes at which a batch is full, like Kafka's {@code batch.size}. The default is 64
+     * KiB and the maximum is 16 MiB.
+     */
     public ProducerBuilder<K, V> batchSize(int bytes) {
         batchSizeBytes = bytes;
         return this;
     }
 
+    /** Sets the compression codec, like Kafka's {@code compression.type}. The default is {@link Codec#NONE}. */
     public ProducerBuilder<K, V> compression(Codec value) {
         codec = value;
         return this;
     }
 
     /**
-     * How long after it was taken a record's outcome is known at the latest, retries included; 30 s unless set. The time
-     * that its send waited for room is not part of it.
+     * Sets the time within which a record succeeds or fails, including retries, like Kafka's
+     * {@code delivery.timeout.ms}. The default is 30 seconds. The value must be at least the linger time and at most 24
+     * hours. The time for which a send blocks on buffer memory is not included.
      */
     public ProducerBuilder<K, V> deliveryTimeout(Duration value) {
         deliveryTimeout = value;
         return this;
     }
 
-    /** Bytes of records under way, at most; 64 MiB unless set. */
+    /**
+     * Sets the maximum number of bytes for buffered and in-flight records, like Kafka's {@code buffer.memory}. The
+     * default is 64 MiB. The value must be at least the batch size.
+     */
     public ProducerBuilder<K, V> bufferMemory(long bytes) {
         bufferMemoryBytes = bytes;
         return this;
     }
 
     /**
-     * How long a send waits for room when the buffer memory is taken; 60 s unless set. Then the record fails with
-     * {@link io.varve.client.errors.BufferExhaustedException}.
+     * Sets how long a send blocks when the buffer memory is exhausted, like Kafka's {@code max.block.ms}. After that
+     * time the record fails with {@link io.varve.client.errors.BufferExhaustedException}. The default is 60 seconds, or
+     * the delivery timeout with {@link BufferFull#BLOCK}. The maximum is 24 hours. This setting cannot be combined with
+     * {@link BufferFull#FAIL}.
      */
     public ProducerBuilder<K, V> maxBlock(Duration value) {
         maxBlock = value;
@@ -88,8 +105,8 @@ public final class ProducerBuilder<K, V> {
     }
 
     /**
-     * What a send does when the buffer memory is taken. Unless set it waits up to {@link #maxBlock}, but never on a thread
-     * of the client, where callbacks run: there it fails at once.
+     * Sets what a send does when the buffer memory is exhausted. By default a send blocks for up to {@link #maxBlock},
+     * except on the client's own threads, where callbacks run. On those threads it fails immediately.
      */
     public ProducerBuilder<K, V> onBufferFull(BufferFull value) {
         bufferFull = value;
@@ -97,10 +114,10 @@ public final class ProducerBuilder<K, V> {
     }
 
     /**
-     * Starts the producer, without talking to a node yet.
+     * Creates and starts the producer. This method does not contact the cluster.
      *
-     * @throws InvalidRequiredAcksException if idempotence was asked for without {@link Acks#ALL}
-     * @throws IllegalArgumentException for a setting out of range
+     * @throws InvalidRequiredAcksException if idempotence is enabled explicitly and acks is not {@link Acks#ALL}
+     * @throws IllegalArgumentException if a setting is out of range or conflicts with another
      */
     public Producer<K, V> build() {
         settings();
@@ -112,8 +129,8 @@ public final class ProducerBuilder<K, V> {
             throw new InvalidRequiredAcksException(new ErrorDetails(
                     ErrorCode.INVALID_ARGUMENT,
                     "INVALID_REQUIRED_ACKS",
-                    "an idempotent producer needs acks=all, but has acks=" + acks,
-                    "use acks=all, or turn idempotence off",
+                    "an idempotent producer requires acks=all, but has acks=" + acks,
+                    "use acks=all, or disable idempotence",
                     false,
                     Outcome.NOT_APPLIED,
                     Map.of("acks", acks.toString()),
@@ -128,7 +145,7 @@ public final class ProducerBuilder<K, V> {
         if (bufferFull == BufferFull.FAIL) {
             if (maxBlock != null) {
                 throw new IllegalArgumentException("maxBlock is " + maxBlock
-                        + ", but a producer with BufferFull.FAIL never waits: set one of them");
+                        + ", but a producer with BufferFull.FAIL never blocks: set only one of the two");
             }
             return Patience.NONE;
         }

@@ -2,14 +2,14 @@
 package io.varve.client;
 
 /**
- * Counts since a producer was built.
+ * The counters of a producer since it was created. <i>Immutable.</i>
  *
- * @param recordsSent records acknowledged
- * @param recordsFailed records failed, for whatever reason
- * @param batchesSent batches handed to connections, retries included
- * @param batchesRetried of these, those sent again
- * @param bytesSent bytes of batches handed to connections, after compression, retries included
- * @param bufferedBytes bytes of buffer memory in use now
+ * @param recordsSent the number of acknowledged records
+ * @param recordsFailed the number of failed records
+ * @param batchesSent the number of batches handed to connections, including retries
+ * @param batchesRetried the number of those batches that were retries
+ * @param bytesSent the size of those batches after compression
+ * @param bufferedBytes the buffer memory that is currently in use
  */
 public record ProducerMetrics(
         long recordsSent,

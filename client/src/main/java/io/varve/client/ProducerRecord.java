@@ -6,13 +6,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record to send. <i>Immutable</i>, as far as its key and value are.
+ * A record to send. It is immutable if its key and value are. The constructor throws {@link IllegalArgumentException}
+ * if the topic name is empty, or the partition or timestamp is negative.
  *
- * @param topic the topic's name
- * @param partition the partition wanted; null for: by the key, or any one without a key
- * @param timestampMs milliseconds since the epoch; null for the time of the send
- * @param key may be null; records of one key keep their order
- * @param value may be null
+ * @param topic the topic name
+ * @param partition the target partition, or null to let the producer choose: by the murmur2 hash of the key, as Kafka
+ *     does, or any partition if there is no key
+ * @param timestampMs the timestamp in milliseconds since the Unix epoch, or null for the time of the send
+ * @param key the key, which may be null; records with the same key go to the same partition and keep their order
+ * @param value the value, which may be null
  */
 public record ProducerRecord<K, V>(
         String topic,
@@ -32,39 +34,39 @@ public record ProducerRecord<K, V>(
         }
         if (timestampMs != null && timestampMs < 0) {
             throw new IllegalArgumentException("timestamp " + timestampMs + " of a record for topic " + topic
-                    + " is negative; it counts milliseconds since 1970");
+                    + " is negative; use milliseconds since the Unix epoch");
         }
         headers = List.copyOf(headers);
     }
 
-    /** A record with a key. */
+    /** Creates a record with a key. */
     public static <K, V> ProducerRecord<K, V> of(String topic, @Nullable K key, @Nullable V value) {
         return new ProducerRecord<>(topic, null, null, key, value, List.of());
     }
 
-    /** A record without a key. */
+    /** Creates a record without a key. */
     public static <K, V> ProducerRecord<K, V> of(String topic, @Nullable V value) {
         return new ProducerRecord<>(topic, null, null, null, value, List.of());
     }
 
-    /** The same record for a given partition. */
+    /** Returns a copy that is sent to the given partition. */
     public ProducerRecord<K, V> partition(int number) {
         return new ProducerRecord<>(topic, number, timestampMs, key, value, headers);
     }
 
-    /** The same record with a time of its own, in milliseconds since the epoch. */
+    /** Returns a copy with the given timestamp, in milliseconds since the Unix epoch. */
     public ProducerRecord<K, V> timestamp(long millis) {
         return new ProducerRecord<>(topic, partition, millis, key, value, headers);
     }
 
-    /** The same record with one header more. */
+    /** Returns a copy with an additional header. */
     public ProducerRecord<K, V> header(Header header) {
         List<Header> more = new ArrayList<>(headers);
         more.add(header);
         return new ProducerRecord<>(topic, partition, timestampMs, key, value, more);
     }
 
-    /** The same record with one header more, its value the text's UTF-8 bytes. */
+    /** Returns a copy with an additional header whose value is the UTF-8 encoding of a string. */
     public ProducerRecord<K, V> header(String name, String value) {
         return header(Header.of(name, value));
     }

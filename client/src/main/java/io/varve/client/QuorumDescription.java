@@ -7,14 +7,14 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The quorum that keeps the cluster's metadata. <i>Immutable.</i>
+ * The state of the metadata quorum. <i>Immutable.</i>
  *
- * @param leader node id; 0 while there is none
- * @param term of the leader
- * @param commitIndex of the last committed entry of the metadata log
- * @param snapshotIndex of the last entry in the newest snapshot; 0 without one
- * @param members ordered by node id
- * @param error why the leader could not be asked; then nothing is known of how far the others are
+ * @param leader the node id of the quorum's leader, or 0 if there is none
+ * @param term the leader's Raft term
+ * @param commitIndex the index of the last committed entry of the metadata log
+ * @param snapshotIndex the index of the last entry in the newest snapshot, or 0 if there is no snapshot
+ * @param members the voters and observers, ordered by node id
+ * @param error present if the leader could not be reached, in which case the progress of the members is unknown
  */
 public record QuorumDescription(
         int leader,
@@ -27,32 +27,35 @@ public record QuorumDescription(
         members = List.copyOf(members);
     }
 
-    /** What a node is to the quorum. */
+    /** The role of a node in the quorum. */
     public enum Role {
+        /** The voter that leads the quorum. */
         LEADER,
+        /** A voter that replicates the leader's log. */
         FOLLOWER,
-        /** Without a vote: it follows the metadata by a stream. */
+        /** A node that does not vote and receives the metadata through a stream. */
         OBSERVER,
-        /** Something that this version of the client does not know. */
+        /** A value that this version of the client does not know. */
         UNKNOWN
     }
 
-    /** Whether a node can be counted on. */
+    /** Whether the leader is in contact with a member. */
     public enum State {
+        /** The leader is in contact with the member. */
         REACHABLE,
-        /** Not heard for longer than an election takes. */
+        /** The leader has had no contact with the member for longer than an election takes. */
         UNREACHABLE,
-        /** The leader could not be asked. */
+        /** The leader could not be reached, so the member's state is unknown. */
         UNKNOWN
     }
 
     /**
-     * A node that keeps the metadata.
+     * A voter or observer of the quorum.
      *
-     * @param address host and port of its Raft server; empty for observers
-     * @param matchIndex up to where its log is known to agree with the leader's
-     * @param lag entries that it is behind the leader
-     * @param lastContact how long ago the leader heard it; zero for the leader
+     * @param address the host and port of the member's Raft server; empty for an observer
+     * @param matchIndex the index up to which the member's log is known to match the leader's
+     * @param lag the number of entries by which the member lags behind the leader
+     * @param lastContact the time since the leader last had contact with the member; zero for the leader itself
      */
     public record Member(
             int nodeId,

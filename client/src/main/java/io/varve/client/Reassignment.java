@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * A partition that is on its way to other replicas. <i>Immutable.</i>
+ * A partition reassignment in progress. <i>Immutable.</i>
  *
- * @param from node ids before, the preferred leader first
- * @param to node ids after it, the preferred leader first
- * @param leader node id; 0 for none
- * @param targets those that are new
- * @param bytesPerSecond the limit that was set; empty for none
- * @param waitsFor what it waits for, as the end of a sentence
+ * @param from the node ids of the original replicas, with the preferred leader first
+ * @param to the node ids of the target replicas, with the preferred leader first
+ * @param leader the node id of the current leader, or 0 if there is none
+ * @param targets the replicas that are being added
+ * @param bytesPerSecond the throttle; empty if there is none
+ * @param waitsFor a phrase that describes what the reassignment is waiting for
  */
 public record Reassignment(
         TopicPartition partition,
@@ -29,12 +29,12 @@ public record Reassignment(
     }
 
     /**
-     * A new replica.
+     * The progress of a replica that is being added.
      *
-     * @param inSync whether it has everything and takes part
-     * @param totalBytes of the leader's log; empty when it could not be asked
-     * @param leftBytes what it lacks; empty when not known
-     * @param bytesPerSecond how fast it got something lately; empty when not known
+     * @param inSync true if the replica has caught up and joined the ISR
+     * @param totalBytes the size of the leader's log; empty if the leader could not be reached
+     * @param leftBytes the number of bytes that remain to be copied; empty if unknown
+     * @param bytesPerSecond the recent copy rate; empty if unknown
      */
     public record Target(
             int nodeId, boolean inSync, OptionalLong totalBytes, OptionalLong leftBytes, OptionalLong bytesPerSecond) {}

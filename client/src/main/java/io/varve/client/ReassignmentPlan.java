@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What to move. <i>Immutable.</i>
+ * The reassignments that reach a {@link PlacementGoal}. <i>Immutable.</i>
  *
- * @param moves in the order in which they should begin
- * @param nodes what each has and would have, ordered by id
- * @param problems one for each partition that cannot go where it should
+ * @param moves the reassignments, in the order in which they should start
+ * @param nodes the load of each node before and after the reassignments, ordered by node id
+ * @param problems one error for each partition that cannot be placed as the goal requires
  */
 public record ReassignmentPlan(List<Move> moves, List<NodeShare> nodes, List<VarveException> problems) {
     public ReassignmentPlan {
@@ -19,7 +19,7 @@ public record ReassignmentPlan(List<Move> moves, List<NodeShare> nodes, List<Var
         problems = List.copyOf(problems);
     }
 
-    /** As {@link AdminPlacement#move} wants it. */
+    /** Returns the target replicas of each partition, in the form that {@link AdminPlacement#move} accepts. */
     public Map<TopicPartition, List<Integer>> replicas() {
         Map<TopicPartition, List<Integer>> replicas = new LinkedHashMap<>();
         moves.forEach(move -> replicas.put(move.partition(), move.to()));
@@ -27,11 +27,11 @@ public record ReassignmentPlan(List<Move> moves, List<NodeShare> nodes, List<Var
     }
 
     /**
-     * One partition.
+     * The planned reassignment of one partition.
      *
-     * @param from node ids now, the preferred leader first
-     * @param to node ids then, the preferred leader first
-     * @param bytes to be copied, over all new replicas
+     * @param from the node ids of the current replicas, with the preferred leader first
+     * @param to the node ids of the target replicas, with the preferred leader first
+     * @param bytes the total number of bytes to copy to the new replicas
      */
     public record Move(TopicPartition partition, List<Integer> from, List<Integer> to, long bytes) {
         public Move {
@@ -40,9 +40,19 @@ public record ReassignmentPlan(List<Move> moves, List<NodeShare> nodes, List<Var
         }
     }
 
-    /** @param rack empty for none */
+    /**
+     * The load of one node before and after the plan is executed.
+     *
+     * @param rack the node's rack; empty if it has none
+     */
     public record NodeShare(int nodeId, String rack, Share before, Share after) {}
 
-    /** What a node holds, and how many partitions it is the preferred leader of. */
+    /**
+     * The load of a node.
+     *
+     * @param replicas the number of replicas that the node hosts
+     * @param preferredLeaders the number of partitions whose preferred leader is the node
+     * @param bytes the total size of its replicas
+     */
     public record Share(int replicas, int preferredLeaders, long bytes) {}
 }

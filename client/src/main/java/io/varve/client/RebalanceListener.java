@@ -4,23 +4,29 @@ package io.varve.client;
 import java.util.Collection;
 
 /**
- * Hears which partitions a consumer gets from its group and gives back. Called inside {@link Consumer#poll}, on the thread
- * that polls, and inside {@link Consumer#close} and {@link Consumer#unsubscribe}; all of the consumer's methods but these
- * may be used. What a method throws is thrown by the call that it happened in, after the change was made.
+ * A callback that is notified when a consumer group assigns partitions to a consumer or revokes them.
+ *
+ * <p>The methods run on the calling thread, inside {@link Consumer#poll}, {@link Consumer#unsubscribe} and
+ * {@link Consumer#close}. They may call the consumer, but must not poll it, close it or change its subscription. If a
+ * method throws an exception, the assignment still changes, and the enclosing call then rethrows the exception.
  */
 public interface RebalanceListener {
-    /** Reading of these is about to begin, each at the position that the group has stored; a seek changes that. */
+    /**
+     * Called with the newly assigned partitions, before any of their records are returned. Each partition starts at its
+     * committed offset unless this method seeks to another position.
+     */
     default void onAssigned(Collection<TopicPartition> partitions) {}
 
     /**
-     * These go to another member when this method returns. Records of them that poll has returned can still be finished
-     * and committed here; for as long as {@link ConsumerBuilder#maxPollInterval} the group waits.
+     * Called before the partitions are reassigned to other members. The application can still finish processing their
+     * records and commit offsets here. The group waits for up to {@link ConsumerBuilder#maxPollInterval}.
      */
     default void onRevoked(Collection<TopicPartition> partitions) {}
 
     /**
-     * These are gone: the group went on without this consumer, and others may read them already. Nothing of them can be
-     * committed any more. The same as {@link #onRevoked} unless overridden.
+     * Called when the consumer has lost its group membership, and with it these partitions. Other members may already
+     * be consuming them, so their offsets can no longer be committed. The default implementation calls
+     * {@link #onRevoked}.
      */
     default void onLost(Collection<TopicPartition> partitions) {
         onRevoked(partitions);

@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
-/** Handles the records of a {@link Subscription}. Called by several threads at once if there is more than one. */
+/**
+ * Processes the records of a {@link Subscription}. If the subscription's concurrency is greater than 1, several threads
+ * call the listener at the same time.
+ */
 @FunctionalInterface
 public interface RecordListener<K, V> {
-    /** The record is done with when this returns. What is thrown is treated as {@link Listen#onError(Retry)} says. */
+    /**
+     * Processes one record. The record counts as processed when this method returns.
+     *
+     * @throws Exception to apply the retry policy that was set with {@link Listen#onError(Retry)}
+     */
     void onRecord(ConsumerRecord<K, V> record) throws Exception;
 }

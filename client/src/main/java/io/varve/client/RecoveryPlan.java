@@ -6,11 +6,12 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The replicas of a partition without a leader, and what the election of each would lose. <i>Immutable.</i>
+ * The replicas of an offline partition, and what an unclean election of each would lose. <i>Immutable.</i>
  *
  * @param partitionEpoch the version of the partition's metadata that the plan describes
- * @param replicas in the order of the assignment
- * @param recommended the node with the latest epoch, then the longest log; empty if no replica is available, or while one is silent
+ * @param replicas the replicas, in assignment order
+ * @param recommended the node whose log has the latest leader epoch and, among those, is the longest; empty if no
+ *     replica is available or any replica is {@link State#SILENT}
  */
 public record RecoveryPlan(
         TopicPartition partition, int partitionEpoch, List<Replica> replicas, OptionalInt recommended) {
@@ -20,29 +21,34 @@ public record RecoveryPlan(
 
     /** Whether a replica can be elected. */
     public enum State {
-        /** Its node is alive and has described the log. */
+        /** The node is alive and has described its log. */
         AVAILABLE,
-        /** Its node is fenced, shutting down or not registered. */
+        /** The node is fenced, shutting down or not registered. */
         DOWN,
-        /** Its node counts as alive, but did not describe the log in time. */
+        /** The node is considered alive, but did not describe its log in time. */
         SILENT,
-        /** Its node is alive, but cannot use the log. */
+        /** The node is alive, but cannot use its log. */
         DAMAGED,
-        /** A state that this release of the client does not know. */
+        /** A value that this version of the client does not know. */
         UNKNOWN
     }
 
     /**
-     * @param complete whether it is known to have every committed record; if its node returns with its disk, it leads without a loss
-     * @param log present if the replica is available
+     * One replica of the partition.
+     *
+     * @param complete true if the replica is known to have every committed record, so that it can lead without data
+     *     loss if its node returns with its disk
+     * @param log the state of the log; present if the replica is available
      */
     public record Replica(int nodeId, State state, boolean complete, Optional<Log> log) {}
 
     /**
-     * @param lastEpoch the leader epoch of the last batch; 0 for an empty log
-     * @param highWatermark as the replica stored it last; later records may have been committed too
-     * @param firstOffsetAtRisk if this replica leads, acknowledged records from this offset on may be lost
-     * @param knownLostRecords if this replica leads, at least this many committed records are lost
+     * The state of an available replica's log.
+     *
+     * @param lastEpoch the leader epoch of the last batch, or 0 if the log is empty
+     * @param highWatermark the high watermark that the replica last stored; later records may also have been committed
+     * @param firstOffsetAtRisk the first offset from which acknowledged records may be lost if this replica is elected
+     * @param knownLostRecords a lower bound on the number of committed records that are lost if this replica is elected
      */
     public record Log(
             int lastEpoch, long logEndOffset, long highWatermark, long firstOffsetAtRisk, long knownLostRecords) {}

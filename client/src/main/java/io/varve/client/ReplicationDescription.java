@@ -7,14 +7,16 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * A partition with everything that its leader knows about it and its followers. <i>Immutable.</i>
+ * The replication state of a partition, as seen by its leader. <i>Immutable.</i>
  *
- * @param partition as the metadata has it
- * @param topicId a UUID as Kafka prints it
- * @param durability {@code flushed}: acknowledged records are on disk; {@code written}: they are in the page cache
- * @param leader what the leader knows; empty when there is none or it could not be asked
- * @param replicas the preferred leader first; without the leader's view they tell only what the metadata says
- * @param error why the leader's view is missing
+ * @param partition the partition's metadata
+ * @param topicId the topic id, a UUID in Kafka's text format
+ * @param durability {@code flushed} if acknowledged records are on disk, or {@code written} if they are in the page
+ *     cache
+ * @param leader the leader's state; empty if there is no leader or it could not be reached
+ * @param replicas the replicas, with the preferred leader first; without the leader's state they reflect only the
+ *     metadata
+ * @param error the reason why the leader's state is missing
  */
 public record ReplicationDescription(
         PartitionListing partition,
@@ -28,13 +30,13 @@ public record ReplicationDescription(
     }
 
     /**
-     * The log of the leader.
+     * The state of the leader's log.
      *
-     * @param nodeId the node that tells
-     * @param leaderEpoch that it leads in
-     * @param sizeBytes of its log
-     * @param status {@code ok}, or the reason why not
-     * @param epochs those that the log still has records of, oldest first
+     * @param nodeId the id of the node that reported this state
+     * @param leaderEpoch the epoch in which the node leads
+     * @param sizeBytes the size of the log
+     * @param status {@code ok}, or the reason why the partition is not healthy
+     * @param epochs the leader epochs that still have records in the log, oldest first
      */
     public record LeaderView(
             int nodeId,
@@ -49,32 +51,33 @@ public record ReplicationDescription(
     }
 
     /**
-     * Where the records of a leader epoch begin.
+     * The start of a leader epoch in the log.
      *
-     * @param startOffset of its first record
+     * @param startOffset the offset of the epoch's first record
      */
     public record EpochStart(int leaderEpoch, long startOffset) {}
 
     /**
-     * One replica, the leader's own too.
+     * The state of one replica, which may be the leader.
      *
-     * @param inSync whether it is in the in-sync set
-     * @param eligible whether it holds every committed record although it left the in-sync set
-     * @param fenced whether its node is fenced or on its way out
+     * @param inSync true if the replica is in the ISR
+     * @param eligible true if it is an eligible leader replica (ELR): it has left the ISR but has every committed
+     *     record
+     * @param fenced true if its node is fenced or shutting down
      */
     public record Replica(
             int nodeId, boolean inSync, boolean eligible, boolean fenced, Session session, Progress progress) {}
 
     /**
-     * How far a replica is, as the leader knows; empty for what it does not know.
+     * The progress of a replica, as known to the leader. Unknown values are empty.
      *
-     * @param logEndOffset end of its log (exclusive)
-     * @param flushedEndOffset end of what is on its disk (exclusive)
-     * @param lagRecords behind the end of the leader's log
-     * @param lagBytes the same, by the average size of a record
-     * @param lagTime how long it has been behind; zero when it has all
-     * @param caughtUp how long ago it last had all that the leader had
-     * @param inFlightBytes sent to it and not acknowledged
+     * @param logEndOffset the replica's log end offset (exclusive)
+     * @param flushedEndOffset the offset after the last record that the replica has flushed to disk
+     * @param lagRecords the number of records by which the replica lags behind the leader's log end offset
+     * @param lagBytes the lag in bytes, estimated from the average record size
+     * @param lagTime how long the replica has been lagging; zero if it is caught up
+     * @param caughtUp the time since the replica was last caught up with the leader
+     * @param inFlightBytes the bytes that the leader has sent and the replica has not acknowledged
      */
     public record Progress(
             OptionalLong logEndOffset,
@@ -85,19 +88,19 @@ public record ReplicationDescription(
             Optional<Duration> caughtUp,
             long inFlightBytes) {}
 
-    /** What the leader is doing with a replica. */
+    /** The state of the leader's replication session with a replica. */
     public enum Session {
-        /** It is the leader itself. */
+        /** The replica is the leader. */
         LEADER,
-        /** It is asked where its log ends. */
+        /** The leader is determining where the follower's log ends. */
         PROBE,
-        /** It was told where to cut its log. */
+        /** The leader has told the follower where to truncate its log. */
         TRUNCATING,
-        /** Far behind: it gets what it lacks beside the traffic of the others. */
+        /** The follower is far behind and receives the missing records separately from the live traffic. */
         CATCH_UP,
-        /** It gets every record as it comes. */
+        /** The follower receives each record as it is appended. */
         STREAM,
-        /** The leader did not say. */
+        /** The leader did not report a state that this version of the client knows. */
         UNKNOWN
     }
 }

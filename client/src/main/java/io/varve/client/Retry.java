@@ -4,52 +4,66 @@ package io.varve.client;
 import java.time.Duration;
 
 /**
- * What becomes of a record whose listener throws. <i>Immutable.</i>
+ * The policy that a {@link Subscription} applies when its listener throws an exception. <i>Immutable.</i>
  *
- * @param times how often it is handed to the listener once more
- * @param firstPause before the first time; doubled each time, up to a minute
- * @param then what follows the last time
- * @param deadLetterTopic for {@link Then#DEAD_LETTER}; else empty
+ * @param times the maximum number of retries after the first attempt
+ * @param firstPause the backoff before the first retry; it doubles with each retry, up to one minute
+ * @param then the action after the last attempt has failed
+ * @param deadLetterTopic the topic for {@link Then#DEAD_LETTER}; otherwise empty
  */
 public record Retry(int times, Duration firstPause, Then then, String deadLetterTopic) {
-    /** Nothing is tried again, and nothing is passed over: the subscription ends. */
+    /** Neither retries nor skips: the first exception ends the subscription. */
     public static final Retry NONE = new Retry(0, Duration.ZERO, Then.STOP, "");
 
-    /** What follows when a record has failed for the last time. */
+    /** The action after the last attempt to process a record has failed. */
     public enum Then {
-        /** The subscription ends with the listener's exception, and the record is the next one to be read. */
+        /**
+         * The subscription ends with the listener's exception. The record is not committed, so the group reads it
+         * again.
+         */
         STOP,
-        /** A warning is logged, and the record counts as done. */
+        /** The subscription logs a warning and treats the record as processed. */
         SKIP,
-        /** The record is stored in another topic, and then counts as done. */
+        /** The subscription writes the record to a dead-letter topic and then treats it as processed. */
         DEAD_LETTER
     }
 
     public Retry {
         if (times < 0 || firstPause.isNegative()) {
             throw new IllegalArgumentException(
-                    "times " + times + " and firstPause " + firstPause + " must not be below 0");
+                    "times " + times + " and firstPause " + firstPause + " must not be negative");
         }
         if (then == Then.DEAD_LETTER && deadLetterTopic.isEmpty()) {
             throw new IllegalArgumentException("the dead-letter topic's name is empty");
         }
     }
 
-    /** Tries again so many times, with pauses that double; then the subscription ends, unless something else follows. */
+    /**
+     * Returns a policy that retries up to {@code times} times with exponential backoff and then ends the subscription.
+     * Use {@link #thenDeadLetter} or {@link #thenSkip} to continue instead.
+     *
+     * @throws IllegalArgumentException if an argument is negative
+     */
     public static Retry exponential(int times, Duration firstPause) {
         return new Retry(times, firstPause, Then.STOP, "");
     }
 
     /**
-     * Then stores the record in this topic, which must be there: key, value and headers as they were, and what is known of
-     * it in headers of its own: {@code varve.dlq.topic}, {@code .partition}, {@code .offset}, {@code .timestamp} (ms),
-     * {@code .group}, {@code .attempts}, {@code .error} (the exception's class) and {@code .message}, all as text.
+     * Returns a copy that writes a record to a dead-letter topic after its last attempt. The topic must exist; the
+     * write is retried until it succeeds.
+     *
+     * <p>The key, value and headers are preserved. These headers are added, all as text: {@code varve.dlq.topic},
+     * {@code varve.dlq.partition}, {@code varve.dlq.offset}, {@code varve.dlq.timestamp} (in milliseconds),
+     * {@code varve.dlq.group}, {@code varve.dlq.attempts}, {@code varve.dlq.error} (the exception's class) and
+     * {@code varve.dlq.message}.
+     *
+     * @throws IllegalArgumentException if the topic name is empty
      */
     public Retry thenDeadLetter(String topic) {
         return new Retry(times, firstPause, Then.DEAD_LETTER, topic);
     }
 
-    /** Then goes on without the record. */
+    /** Returns a copy that skips a record after its last attempt. */
     public Retry thenSkip() {
         return new Retry(times, firstPause, Then.SKIP, "");
     }

@@ -5,7 +5,7 @@ import io.varve.proto.SecretFile;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 
-/** A password. No text of it shows what it is. <i>Thread-safe.</i> */
+/** A password. {@link #toString} never reveals it. <i>Thread-safe.</i> */
 public final class Secret {
 
     private final Supplier<String> text;
@@ -14,14 +14,16 @@ public final class Secret {
         this.text = text;
     }
 
+    /** Returns a secret with a fixed password. */
     public static Secret of(String password) {
         return new Secret(() -> password);
     }
 
     /**
-     * The first line of a file, which is read again for each login: a new password needs no restart.
+     * Returns a secret whose password is the first line of a file. The file is read again for each authentication, so
+     * the password can be rotated without a restart.
      *
-     * @throws IllegalArgumentException if it cannot be read now, or is empty
+     * @throws IllegalArgumentException if the file cannot be read now, or is empty
      */
     public static Secret file(Path file) {
         SecretFile.firstLine(file);

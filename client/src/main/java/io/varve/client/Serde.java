@@ -4,17 +4,18 @@ package io.varve.client;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Turns values into bytes and back. Null never reaches it: a null key or value is null on the wire. Called on the
- * thread that sends or polls; one that is shared by threads must be <i>thread-safe</i>.
+ * A serializer and deserializer for keys or values. A serde never receives null: the client passes null keys and values
+ * through unchanged. It runs on the thread that sends or polls, or on a subscription's listener threads, and must be
+ * thread-safe if several threads share it.
  */
 public interface Serde<T> {
-    /** The bytes of a value. They are copied before the send returns. */
+    /** Serializes a key or value. The caller must not modify the returned array until the send has completed. */
     byte[] serialize(String topic, T value);
 
-    /** The value of some bytes, which are the callee's to keep. */
+    /** Deserializes a key or value. The serde owns the array and may keep it. */
     T deserialize(String topic, byte[] bytes);
 
-    /** Bytes as they are. */
+    /** Returns a serde that passes byte arrays through without copying them. */
     static Serde<byte[]> bytes() {
         return new Serde<>() {
             @Override
@@ -29,7 +30,7 @@ public interface Serde<T> {
         };
     }
 
-    /** Text in UTF-8. Bytes that are not UTF-8 read as replacement characters. */
+    /** Returns a serde for UTF-8 strings. Malformed input is decoded as replacement characters. */
     static Serde<String> string() {
         return new Serde<>() {
             @Override

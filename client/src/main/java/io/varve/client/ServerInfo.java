@@ -4,12 +4,13 @@ package io.varve.client;
 import java.util.List;
 
 /**
- * The node that answered: version, abilities, limits. Programs go by features, not by versions. <i>Immutable.</i>
+ * The version, features and limits of a node. To detect a capability, check the features rather than the version.
+ * <i>Immutable.</i>
  *
- * @param minProtocolVersion inclusive
- * @param maxProtocolVersion inclusive
- * @param featureLevel what the cluster has agreed on
- * @param clusterId a UUID as Kafka prints it
+ * @param minProtocolVersion the oldest supported protocol version (inclusive)
+ * @param maxProtocolVersion the newest supported protocol version (inclusive)
+ * @param featureLevel the cluster's feature level
+ * @param clusterId the cluster id, a UUID in Kafka's text format
  */
 public record ServerInfo(
         String version,
@@ -25,12 +26,12 @@ public record ServerInfo(
     }
 
     /**
-     * What the node takes at most.
+     * The limits that a node enforces.
      *
-     * @param maxBatchBytes the largest batch of any topic
-     * @param maxInFlightBatches unacknowledged batches of an idempotent producer per partition
-     * @param maxTopicNameLength in characters
-     * @param maxPartitions of one topic
+     * @param maxBatchBytes the maximum batch size for any topic
+     * @param maxInFlightBatches the maximum number of unacknowledged batches per partition for an idempotent producer
+     * @param maxTopicNameLength the maximum length of a topic name, in characters
+     * @param maxPartitions the maximum number of partitions of a topic
      */
     public record Limits(int maxBatchBytes, int maxInFlightBatches, int maxTopicNameLength, int maxPartitions) {}
 }

@@ -3,23 +3,33 @@ package io.varve.client;
 
 import java.time.Instant;
 
-/** Where to begin reading a partition. <i>Immutable.</i> */
+/** A position in a partition: the beginning, the end, a timestamp or an offset. <i>Immutable.</i> */
 public sealed interface Start {
-    /** The first record that still exists. */
+    /** The log start offset, which is the oldest record that still exists. */
     Start EARLIEST = new Earliest();
 
-    /** The end: only records that are committed after the position was resolved. */
+    /** The high watermark. The consumer reads only records that are committed after the position was looked up. */
     Start LATEST = new Latest();
 
-    /** Nowhere: reading fails until a position was given by a seek. */
+    /**
+     * No position. {@link Consumer#poll} throws {@link io.varve.client.errors.NoOffsetForPartitionException} until the
+     * application seeks.
+     */
     Start NONE = new None();
 
-    /** The first record with this timestamp or a later one; the end if there is none. */
+    /**
+     * Returns the position of the first record whose timestamp is at or after the given time, or the end of the
+     * partition if there is no such record.
+     */
     static Start at(Instant time) {
         return new At(time);
     }
 
-    /** A given offset. */
+    /**
+     * Returns the position at the given offset.
+     *
+     * @throws IllegalArgumentException if the offset is negative
+     */
     static Start offset(long offset) {
         return new Offset(offset);
     }

@@ -5,30 +5,41 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Topics whose records go to a {@link RecordListener}, from {@link ConsumerBuilder#listen(String, RecordListener, Listen)}
- * on. Each record is handled at least once: a position is committed when everything before it is done. <i>Thread-safe.</i>
+ * A running consumer that passes records to a {@link RecordListener}. Start one with
+ * {@link ConsumerBuilder#listen(String, RecordListener, Listen)}. Each record is processed at least once, because an
+ * offset is committed only after all earlier records of its partition have been processed. <i>Thread-safe.</i>
  */
 public interface Subscription extends AutoCloseable {
-    /** Hands out nothing new until {@link #resume}; what was handed out is finished. */
+    /**
+     * Stops polling for new records until {@link #resume} is called. Records that were already polled are still
+     * processed.
+     */
     void pause();
 
+    /** Resumes the subscription after {@link #pause} or {@link #drain}. */
     void resume();
 
     /**
-     * Pauses, and waits until everything that was handed out is done and committed. Returns false if that takes longer.
+     * Pauses the subscription, and blocks until all records that were already polled have been processed and committed.
      *
-     * @throws IllegalStateException inside the listener, which it would wait for
+     * @return true if the subscription was drained; false if the timeout expired or the subscription ended first
+     * @throws IllegalStateException if the method is called from the listener, where it would wait for itself
      */
     boolean drain(Duration timeout);
 
+    /** Returns a snapshot of the subscription's counters. */
     SubscriptionStats stats();
 
-    /** Completes when the subscription has ended: by {@link #close}, or with the failure that ended it. */
+    /**
+     * Returns a future that completes when the subscription has ended: normally after {@link #close}, or exceptionally
+     * with the failure that ended it.
+     */
     CompletableFuture<Void> ended();
 
     /**
-     * Ends the subscription: waits some seconds for records that the listener has begun, drops the others, commits, and
-     * leaves the group. Inside the listener it returns at once.
+     * Ends the subscription. It waits up to 10 seconds for listener calls in progress, commits the processed records
+     * and leaves the group. Records that the listener has not started are left uncommitted. If the listener calls this
+     * method, it returns immediately and the subscription ends in the background.
      */
     @Override
     void close();

@@ -2,12 +2,12 @@
 package io.varve.client;
 
 /**
- * What a subscription has done so far. <i>Immutable.</i>
+ * The counters of a subscription since it was started. <i>Immutable.</i>
  *
- * @param done records that the listener has handled
- * @param retries how often a record was handed to the listener once more
- * @param deadLettered records that went to the dead-letter topic
- * @param skipped records that were passed over after the last retry
- * @param inFlight records that are with the listener, or wait for it
+ * @param done the number of records that the listener has processed successfully
+ * @param retries the number of retries
+ * @param deadLettered the number of records written to the dead-letter topic
+ * @param skipped the number of records skipped after their last attempt
+ * @param inFlight the number of records that are being processed or are waiting for the listener
  */
 public record SubscriptionStats(long done, long retries, long deadLettered, long skipped, int inFlight) {}

@@ -6,7 +6,7 @@ import io.varve.transport.TlsFileException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** Encrypted connections, and whose nodes a client believes to be those of its cluster. <i>Immutable.</i> */
+/** The TLS configuration of a client: the CAs that it trusts and, for mTLS, its own certificate. <i>Immutable.</i> */
 public final class Tls {
     private final ClientTrust trust;
 
@@ -18,9 +18,9 @@ public final class Tls {
     }
 
     /**
-     * Believes certificates that an authority in this file signed: the {@code ca.crt} of the cluster, in PEM.
+     * Returns a configuration that trusts the CA certificates in a PEM file, usually the cluster's {@code ca.crt}.
      *
-     * @throws IllegalArgumentException if there is no certificate in it; the message says what is wrong
+     * @throws IllegalArgumentException if the file cannot be read or contains no certificate
      */
     public static Tls trust(Path authorities) {
         try {
@@ -30,15 +30,19 @@ public final class Tls {
         }
     }
 
-    /** Believes what this Java believes, for nodes whose certificates are of a public authority. */
+    /**
+     * Returns a configuration that uses the JVM's default trust store, for nodes whose certificates are issued by a
+     * public CA.
+     */
     public static Tls system() {
         return new Tls(ClientTrust.ofSystem(), false);
     }
 
     /**
-     * As {@link #trust(Path)}, and shows a certificate, whose subject is who this client is: {@code User:CN=billing}.
+     * Returns a configuration for mTLS. It trusts CAs like {@link #trust(Path)}, and presents a client certificate
+     * whose subject becomes the principal, for example {@code User:CN=billing}.
      *
-     * @throws IllegalArgumentException if a file is unusable, or the key is not that of the certificate
+     * @throws IllegalArgumentException if a file is unusable, or the key does not match the certificate
      */
     public static Tls fromPem(Path authorities, Path certificate, Path key) {
         try {
@@ -48,7 +52,11 @@ public final class Tls {
         }
     }
 
-    /** The same with a look at its files every ten seconds: new ones count for what begins afterwards, unusable ones do not. */
+    /**
+     * Returns a copy that checks its files for changes every 10 seconds, so that certificates can be rotated without a
+     * restart. New files apply to calls and streams that start afterwards. If the new files are unusable, the client
+     * logs a warning and keeps the previous ones.
+     */
     public Tls reload() {
         return new Tls(trust, true);
     }

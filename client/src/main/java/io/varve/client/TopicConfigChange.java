@@ -7,11 +7,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Configs of one topic to change, all of them or none: {@code TopicConfigChange.of("orders").set("retention.ms", "7d")}.
- * Those that are not named stay as they are. <i>Immutable.</i>
+ * An atomic change to the configs of one topic, for example
+ * {@code TopicConfigChange.of("orders").set("retention.ms", "7d")}. Configs that the change does not name keep their
+ * values. <i>Immutable.</i>
  *
- * @param set names and values
- * @param unset names of those that go back to their defaults
+ * @param set the configs to set, by name
+ * @param unset the names of the configs to reset to their defaults
  */
 public record TopicConfigChange(String topic, Map<String, String> set, Set<String> unset) {
     public TopicConfigChange {
@@ -19,19 +20,19 @@ public record TopicConfigChange(String topic, Map<String, String> set, Set<Strin
         unset = Set.copyOf(unset);
     }
 
-    /** Changes nothing yet. */
+    /** Returns an empty change for a topic. */
     public static TopicConfigChange of(String topic) {
         return new TopicConfigChange(topic, Map.of(), Set.of());
     }
 
-    /** The same change and one value more. */
+    /** Returns a copy that also sets a config to the string form of the value. */
     public TopicConfigChange set(String key, Object value) {
         Map<String, String> more = new HashMap<>(set);
         more.put(key, String.valueOf(value));
         return new TopicConfigChange(topic, more, unset);
     }
 
-    /** The same change, and this one goes back to its default. */
+    /** Returns a copy that also resets a config to its default. */
     public TopicConfigChange unset(String key) {
         Set<String> more = new HashSet<>(unset);
         more.add(key);

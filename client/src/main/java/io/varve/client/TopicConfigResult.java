@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What became of one topic whose configs were to be changed. <i>Immutable.</i>
+ * The result of changing the configs of one topic. <i>Immutable.</i>
  *
- * @param configs those that the change named, ordered by name; none if it failed
- * @param error all that is wrong, in one message
+ * @param configs the configs that the change named, ordered by name; empty on failure
+ * @param error the failure, whose message lists every problem; empty on success
  */
 public record TopicConfigResult(String topic, List<Changed> configs, Optional<VarveException> error) {
     public TopicConfigResult {
@@ -16,11 +16,11 @@ public record TopicConfigResult(String topic, List<Changed> configs, Optional<Va
     }
 
     /**
-     * One config before and after.
+     * One config before and after the change.
      *
-     * @param after in force now, or as it would be
-     * @param source of what is in force now: {@link ConfigValue.Source#TOPIC} or {@link ConfigValue.Source#DEFAULT}
-     * @param takesEffect from when on, as the end of a sentence: {@code with the next batch}
+     * @param after the new effective value, or the value that a validated change would set
+     * @param source the source of the new value: {@link ConfigValue.Source#TOPIC} or {@link ConfigValue.Source#DEFAULT}
+     * @param takesEffect when the change takes effect, as a phrase such as {@code with the next batch}
      */
     public record Changed(String name, String before, String after, ConfigValue.Source source, String takesEffect) {}
 }

@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What is in force for a topic. <i>Immutable.</i>
+ * The effective configs of a topic. <i>Immutable.</i>
  *
- * @param configs all there are, by name and ordered by it
- * @param error set when there is no such topic
+ * @param configs all configs, keyed and ordered by name
+ * @param error present if the topic could not be described, for example because it does not exist
  */
 public record TopicConfigs(String topic, Map<String, ConfigValue> configs, Optional<VarveException> error) {
     public TopicConfigs {

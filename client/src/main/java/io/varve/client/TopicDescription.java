@@ -5,12 +5,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Everything known about a topic. <i>Immutable.</i>
+ * The configs and partitions of a topic. <i>Immutable.</i>
  *
- * @param topicId a UUID as Kafka prints it
- * @param minInsyncReplicas the effective value
- * @param durability {@code flushed}: acknowledged records are on disk; {@code written}: they are in the page cache
- * @param error set when the topic could not be described; then nothing but the name means anything
+ * @param topicId the topic id, a UUID in Kafka's text format
+ * @param minInsyncReplicas the effective value of {@code min.insync.replicas}
+ * @param durability {@code flushed} if acknowledged records are on disk, or {@code written} if they are in the page
+ *     cache
+ * @param error present if the topic could not be described, in which case only the name is valid
  */
 public record TopicDescription(
         String name,

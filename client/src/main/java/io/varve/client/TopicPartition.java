@@ -2,9 +2,10 @@
 package io.varve.client;
 
 /**
- * A partition by topic name and number. <i>Immutable.</i>
+ * A topic name and a partition number. <i>Immutable.</i>
  *
- * @param partition from 0
+ * @param topic the topic name, which must not be empty
+ * @param partition the partition number, starting at 0
  */
 public record TopicPartition(String topic, int partition) {
     public TopicPartition {
@@ -17,6 +18,11 @@ public record TopicPartition(String topic, int partition) {
         }
     }
 
+    /**
+     * Returns the given partition of a topic.
+     *
+     * @throws IllegalArgumentException if the name is empty or the number is negative
+     */
     public static TopicPartition of(String topic, int partition) {
         return new TopicPartition(topic, partition);
     }

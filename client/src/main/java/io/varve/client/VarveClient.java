@@ -13,8 +13,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entrance to a cluster: connections and metadata shared by the producers, consumers and the admin made from it.
- * Close it last or first: closing it closes them too. <i>Thread-safe.</i>
+ * The entry point of the Java client. It holds the connections and the metadata cache that its producers, consumers and
+ * {@link Admin} share, so an application usually needs one instance per cluster.
+ *
+ * <pre>{@code
+ * try (VarveClient client = VarveClient.builder().bootstrap("localhost:7171").build()) {
+ *     client.admin().createTopic(NewTopic.of("orders", 3)).join();
+ * }
+ * }</pre>
+ *
+ * <p>Closing the client also closes its producers, consumers and subscriptions. <i>Thread-safe.</i>
  */
 public final class VarveClient implements AutoCloseable {
     private final ClientContext context;
@@ -25,40 +33,47 @@ public final class VarveClient implements AutoCloseable {
         this.admin = new GrpcAdmin(context);
     }
 
+    /** Returns a builder for a client. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** A producer of bytes. */
+    /** Returns a builder for a producer whose keys and values are byte arrays. */
     public ProducerBuilder<byte[], byte[]> producer() {
         return producer(Serde.bytes(), Serde.bytes());
     }
 
+    /** Returns a builder for a producer that serializes keys and values with the given serdes. */
     public <K, V> ProducerBuilder<K, V> producer(Serde<K> keySerde, Serde<V> valueSerde) {
         return new ProducerBuilder<>(
                 builder -> new StreamProducer<>(context, builder.settings(), keySerde, valueSerde));
     }
 
-    /** A consumer of bytes. */
+    /** Returns a builder for a consumer whose keys and values are byte arrays. */
     public ConsumerBuilder<byte[], byte[]> consumer() {
         return consumer(Serde.bytes(), Serde.bytes());
     }
 
+    /** Returns a builder for a consumer that deserializes keys and values with the given serdes. */
     public <K, V> ConsumerBuilder<K, V> consumer(Serde<K> keySerde, Serde<V> valueSerde) {
         return new ConsumerBuilder<>(context, keySerde, valueSerde, this::producer);
     }
 
+    /** Returns the administrative client. Every call returns the same instance. */
     public Admin admin() {
         return admin;
     }
 
-    /** Closes what was made from this client, then its connections and threads. May be called again. */
+    /**
+     * Closes the producers, consumers and subscriptions of this client, and then its connections and threads. Closing a
+     * closed client has no effect.
+     */
     @Override
     public void close() {
         context.close();
     }
 
-    /** Settings of a {@link VarveClient}. Only the bootstrap addresses are needed. <i>Not thread-safe.</i> */
+    /** Configures a {@link VarveClient}. Only {@link #bootstrap} is required. <i>Not thread-safe.</i> */
     public static final class Builder {
         private List<NodeAddress> bootstrap = List.of();
         private String clientId = "varve-client";
@@ -70,9 +85,11 @@ public final class VarveClient implements AutoCloseable {
         private Builder() {}
 
         /**
-         * Addresses to begin with, {@code host:port[,host:port...]}; an IPv6 address goes in brackets.
+         * Sets the addresses from which the client discovers the cluster, like Kafka's {@code bootstrap.servers}.
          *
-         * @throws IllegalArgumentException for an address that is none
+         * @param addresses a comma-separated list of {@code host:port} addresses of gRPC listeners; enclose an IPv6
+         *     address in brackets
+         * @throws IllegalArgumentException if an address is malformed
          */
         public Builder bootstrap(String addresses) {
             bootstrap = Arrays.stream(addresses.split(",", -1))
@@ -81,50 +98,63 @@ public final class VarveClient implements AutoCloseable {
             return this;
         }
 
-        /** A name for the nodes' logs and metrics, and for this client's threads. */
+        /**
+         * Sets the client id, which appears in the nodes' logs and metrics and in the names of the client's threads.
+         * The default is {@code varve-client}.
+         */
         public Builder clientId(String value) {
             clientId = value;
             return this;
         }
 
         /**
-         * Where this client is, for the coordinator of its group; empty for nowhere in particular. Records are read from the
-         * leader of their partition, wherever that is.
+         * Sets the rack that consumers report to their group coordinator. The default is empty, which means no rack.
+         * Consumers always read from the partition's leader, regardless of the rack.
          */
         public Builder rack(String value) {
             rack = value;
             return this;
         }
 
-        /** How long any single call may take, retries and an unreachable cluster included; 10 s unless set. */
+        /**
+         * Sets the maximum duration of a request, including retries and the time during which the cluster is
+         * unreachable. The default is 10 seconds and the maximum is 1 hour. Sends are limited by
+         * {@link ProducerBuilder#deliveryTimeout} instead.
+         */
         public Builder requestTimeout(Duration value) {
             requestTimeout = value;
             return this;
         }
 
-        /** For a cluster whose listener has TLS; without it nothing is encrypted. */
+        /** Enables TLS, which the nodes' listeners must also use. By default connections are not encrypted. */
         public Builder tls(Tls value) {
             tls = value;
             return this;
         }
 
-        /** For a cluster that wants to know who calls. */
+        /**
+         * Sets the credentials for a cluster that requires authentication. Credentials require {@link #tls} unless all
+         * bootstrap addresses are loopback addresses.
+         */
         public Builder credentials(Credentials value) {
             credentials = value;
             return this;
         }
 
         /**
-         * Makes the client. Talks to nobody yet, never blocks.
+         * Creates the client. This method does not block or contact the cluster.
          *
-         * @throws io.varve.client.errors.UnsupportedVersionException if gRPC, Netty or protobuf beside it are too old
-         * @throws IllegalArgumentException without a bootstrap address, or for a timeout out of range
+         * @throws io.varve.client.errors.UnsupportedVersionException if gRPC, Netty or protobuf on the class path is
+         *     missing or too old
+         * @throws IllegalArgumentException if there is no bootstrap address, the request timeout is out of range, or
+         *     credentials would be sent to another machine without TLS
          */
         public VarveClient build() {
             Libraries.check();
             if (credentials != null && tls == null && !bootstrap.stream().allMatch(NodeAddress::isThisMachine)) {
                 throw new IllegalArgumentException(
-                        "a login in the clear could be taken over: give tls(...), and a listener with TLS");
+                        "credentials require TLS, because an unencrypted session could be hijacked: set tls(...) and"
+                                + " connect to a TLS listener");
             }
             return new VarveClient(new ClientSettings(
                     bootstrap,

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The Java client: what a program depends on to produce, consume and administer. Everything public is here and in
- * {@code io.varve.client.errors}; {@code internal} packages may change at any time. No type of the wire (gRPC,
- * protobuf, Netty) appears in a public signature, except in methods that are deprecated for it.
+ * The Java client for producing records, consuming records and administering a cluster. Start with
+ * {@link io.varve.client.VarveClient}.
+ *
+ * <p>The public API consists of this package and {@link io.varve.client.errors}. The {@code internal} packages may
+ * change in any release. Only deprecated methods expose gRPC, protobuf or Netty types. Parameters and return values are
+ * non-null unless they are annotated {@code Nullable}.
  */
 @NullMarked
 package io.varve.client;

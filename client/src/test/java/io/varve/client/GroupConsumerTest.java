@@ -164,7 +164,7 @@ class GroupConsumerTest extends GroupFixture {
             await().until(() -> !coordinator.members("g").isEmpty());
             assertThatThrownBy(() -> c.commit(Map.of(T0, OffsetAndMetadata.of(2))))
                     .isInstanceOf(UnknownMemberIdException.class)
-                    .hasMessageContaining("group g: nothing was committed");
+                    .hasMessageContaining("group g: no offsets were committed");
             assertThat(coordinator.committed("g", T0)).isNotEqualTo(2);
             pollUntil(c, () -> heard.all.size() == 6);
             assertThat(heard.all).containsExactly("+t-0", "+t-1", "!t-0", "!t-1", "+t-0", "+t-1");
@@ -280,8 +280,8 @@ class GroupConsumerTest extends GroupFixture {
             @Override
             public void onAssigned(Collection<TopicPartition> partitions) {
                 c.seek(T0, 2);
-                assertThatThrownBy(() -> c.poll(SHORT)).hasMessageContaining("inside a RebalanceListener");
-                assertThatThrownBy(c::close).hasMessageContaining("inside a RebalanceListener");
+                assertThatThrownBy(() -> c.poll(SHORT)).hasMessageContaining("a RebalanceListener must not");
+                assertThatThrownBy(c::close).hasMessageContaining("a RebalanceListener must not");
                 throw new IllegalArgumentException("of the listener");
             }
 
@@ -326,8 +326,9 @@ class GroupConsumerTest extends GroupFixture {
     void shouldSayWhatAGroupIsNeededFor() {
         try (Consumer<String, String> c =
                 client.consumer(Serde.string(), Serde.string()).build()) {
-            assertThatThrownBy(() -> c.subscribe(List.of("t"))).hasMessageContaining("build it with group(...)");
-            assertThatThrownBy(c::commit).hasMessageContaining("build it with group(...)");
+            assertThatThrownBy(() -> c.subscribe(List.of("t")))
+                    .hasMessageContaining("build the consumer with group(...)");
+            assertThatThrownBy(c::commit).hasMessageContaining("build the consumer with group(...)");
         }
         assertThatThrownBy(() -> client.consumer().autoCommit(true).build()).hasMessageContaining("autoCommit");
     }

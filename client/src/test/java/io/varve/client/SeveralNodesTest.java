@@ -364,7 +364,7 @@ class SeveralNodesTest {
                         .hasCauseInstanceOf(NetworkException.class)
                         .hasMessageContaining("cannot reach any of 2 nodes within 700 ms")
                         .hasMessageContaining("localhost:" + closed.getLocalPort() + ": connection refused")
-                        .hasMessageContaining("localhost:" + silent.getLocalPort() + ": was not answered in time");
+                        .hasMessageContaining("localhost:" + silent.getLocalPort() + ": timed out");
             }
         }
     }

@@ -11,8 +11,8 @@ import org.testcontainers.images.builder.Transferable;
 import org.testcontainers.utility.DockerImageName;
 
 /**
- * One node, for Varve's clients and Kafka's. Other containers of its network reach it under its last alias, at port 9171 and,
- * with Kafka's protocol, at 9094.
+ * A Testcontainers container that runs a single node for Varve and Kafka clients. Other containers on the same network
+ * reach the node under its last network alias, on port 9171 for gRPC and port 9094 for the Kafka protocol.
  */
 public class VarveContainer extends GenericContainer<VarveContainer> {
     private static final int GRPC = 7171;
@@ -20,11 +20,20 @@ public class VarveContainer extends GenericContainer<VarveContainer> {
     private static final int HTTP = 7180;
     private static final String LISTENERS = "/tmp/listeners";
 
-    /** @param image made from Varve's Dockerfile */
+    /**
+     * Creates a container from an image name.
+     *
+     * @param image an image built from Varve's Dockerfile
+     */
     public VarveContainer(String image) {
         this(DockerImageName.parse(image));
     }
 
+    /**
+     * Creates a container from a parsed image name.
+     *
+     * @param image an image built from Varve's Dockerfile
+     */
     public VarveContainer(DockerImageName image) {
         super(image);
         withExposedPorts(GRPC, KAFKA, HTTP);
@@ -40,17 +49,20 @@ public class VarveContainer extends GenericContainer<VarveContainer> {
         waitingFor(Wait.forHttp("/health/ready").forPort(HTTP).withStartupTimeout(Duration.ofMinutes(2)));
     }
 
-    /** A setting of the node, by the name that {@code varve node settings} has for it. */
+    /**
+     * Sets a node setting. Call this before the container starts. The command {@code varve node settings} lists all
+     * settings.
+     */
     public final VarveContainer withSetting(String key, String value) {
         return withEnv("VARVE_NODE_" + key.toUpperCase(Locale.ROOT).replace('.', '_'), value);
     }
 
-    /** For Varve's client. */
+    /** Returns the bootstrap address for Varve clients on the host. The container must be running. */
     public String getBootstrap() {
         return getHost() + ":" + getMappedPort(GRPC);
     }
 
-    /** For {@code bootstrap.servers} of Kafka's clients. */
+    /** Returns the {@code bootstrap.servers} address for Kafka clients on the host. The container must be running. */
     public String getKafkaBootstrap() {
         return getHost() + ":" + getMappedPort(KAFKA);
     }

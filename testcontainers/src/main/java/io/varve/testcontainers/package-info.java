@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A node in a container, for tests that use Testcontainers. */
+/** A Testcontainers module that runs a Varve node in a container. */
 @NullMarked
 package io.varve.testcontainers;
 

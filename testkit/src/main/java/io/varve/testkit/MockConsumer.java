@@ -42,9 +42,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer without a node: it reads what the test {@linkplain #add adds}. Records stay, so that a seek reads them again. A
- * partition begins at its committed position, or else with its first record. One that subscribes is alone in its group and gets
- * all partitions of its topics, until {@link #rebalance} says otherwise. <i>Thread-safe.</i>
+ * An in-memory {@link Consumer} for unit tests, which returns the records that the test {@linkplain #add adds}. Records
+ * are retained, so a seek can read them again. A partition starts at its committed offset, or else at its first record.
+ * A subscribed mock is the only member of its group and is assigned all partitions of its topics until the test calls
+ * {@link #rebalance}. A poll returns at most 500 records. <i>Thread-safe.</i>
  */
 public final class MockConsumer<K, V> implements Consumer<K, V> {
     private static final int POLL_RECORDS = 500;
@@ -70,7 +71,10 @@ public final class MockConsumer<K, V> implements Consumer<K, V> {
         add(ProducerRecord.of(topic, key, value));
     }
 
-    /** Appends a record to the partition that it names, or else to 0; one of {@link MockProducer#history}, perhaps. */
+    /**
+     * Appends a record to the partition that it specifies, or else to partition 0. The record can come from
+     * {@link MockProducer#history}, for example.
+     */
     public synchronized void add(ProducerRecord<K, V> record) {
         int partition = Objects.requireNonNullElse(record.partition(), 0);
         add(new ConsumerRecord<>(
@@ -84,34 +88,42 @@ public final class MockConsumer<K, V> implements Consumer<K, V> {
                 record.headers()));
     }
 
-    /** Appends a record as it is. Offsets rise, and may have gaps. */
+    /**
+     * Appends a record with its own offset. Offsets must increase, and may have gaps.
+     *
+     * @throws IllegalArgumentException if the offset is not greater than the partition's last offset
+     */
     public synchronized void add(ConsumerRecord<K, V> record) {
         TopicPartition partition = record.topicPartition();
         if (record.offset() < end(partition)) {
-            throw new IllegalArgumentException(
-                    "the next offset of " + partition + " is at least " + end(partition) + ", not " + record.offset());
+            throw new IllegalArgumentException("the next offset of " + partition + " must be at least " + end(partition)
+                    + ", not " + record.offset());
         }
         logs.computeIfAbsent(partition, any -> new TreeMap<>()).put(record.offset(), record);
         notifyAll();
     }
 
-    /** From the next poll on the group gives this consumer these partitions; its listener hears of it there. */
+    /**
+     * Simulates a rebalance. The next poll changes the assignment to those of the given partitions that belong to
+     * subscribed topics, and calls the rebalance listener.
+     */
     public synchronized void rebalance(Collection<TopicPartition> partitions) {
         share = List.copyOf(partitions);
         notifyAll();
     }
 
-    /** The poll that waits, or else the next one, throws this. See {@link MockErrors}. */
+    /** Makes a blocked poll, or else the next one, throw the given exception. See {@link MockErrors}. */
     public synchronized void failNextPoll(VarveException error) {
         pollFailures.add(error);
         notifyAll();
     }
 
-    /** The next commit fails with this, and stores nothing. */
+    /** Makes the next commit fail with the given exception, without storing any offsets. */
     public synchronized void failNextCommit(VarveException error) {
         commitFailures.add(error);
     }
 
+    /** Returns true if the consumer has been closed. */
     public synchronized boolean isClosed() {
         return closed;
     }
@@ -120,7 +132,7 @@ public final class MockConsumer<K, V> implements Consumer<K, V> {
     public synchronized void assign(Collection<TopicPartition> partitions) {
         requireOpen();
         if (subscription != null) {
-            throw new IllegalStateException("the consumer is subscribed: unsubscribe before assign");
+            throw new IllegalStateException("the consumer is subscribed: call unsubscribe before assign");
         }
         own(partitions);
     }
@@ -151,7 +163,8 @@ public final class MockConsumer<K, V> implements Consumer<K, V> {
     private synchronized void join(Predicate<String> topics, RebalanceListener hears) {
         requireOpen();
         if (subscription == null && !positions.isEmpty()) {
-            throw new IllegalStateException("the consumer has partitions by assign: give them back before subscribe");
+            throw new IllegalStateException(
+                    "the consumer has manually assigned partitions: call assign(List.of()) before subscribe");
         }
         subscription = topics;
         listener = hears;
@@ -275,7 +288,7 @@ public final class MockConsumer<K, V> implements Consumer<K, V> {
                             .map(OffsetAndTimestamp::offset)
                             .orElse(end(partition)));
         } else if (start instanceof Start.None) {
-            throw new IllegalArgumentException("Start.NONE is no place in " + partition);
+            throw new IllegalArgumentException("partition " + partition + ": Start.NONE is not a position");
         } else {
             positions.put(partition, start instanceof Start.Earliest ? beginning(partition) : end(partition));
         }
@@ -312,7 +325,8 @@ public final class MockConsumer<K, V> implements Consumer<K, V> {
             throw new UnknownMemberIdException(MockErrors.refusal(
                     ErrorCode.FAILED_PRECONDITION,
                     "UNKNOWN_MEMBER_ID",
-                    "the consumer commits " + offsets.keySet() + ", and has " + positions.keySet()));
+                    "cannot commit offsets for " + offsets.keySet() + ": the consumer's assignment is "
+                            + positions.keySet()));
         }
         committed.putAll(offsets);
     }
@@ -336,7 +350,7 @@ public final class MockConsumer<K, V> implements Consumer<K, V> {
         return each(positions.keySet(), partition -> OffsetAndMetadata.of(position(partition)));
     }
 
-    /** Answers after {@link #close}, too. */
+    /** Returns the committed offsets. Unlike a real consumer, the mock also returns them after {@link #close}. */
     @Override
     public synchronized Map<TopicPartition, OffsetAndMetadata> committed(Collection<TopicPartition> partitions) {
         Map<TopicPartition, OffsetAndMetadata> found = new HashMap<>(committed);
@@ -388,7 +402,7 @@ public final class MockConsumer<K, V> implements Consumer<K, V> {
         notifyAll();
     }
 
-    /** Counts records only: there are no bytes here. */
+    /** Returns the number of consumed records. The other counters are always 0. */
     @Override
     public synchronized ConsumerMetrics metrics() {
         return new ConsumerMetrics(consumed, 0, 0, 0);

@@ -9,16 +9,16 @@ import io.varve.client.errors.TimeoutException;
 import io.varve.client.errors.UnknownTopicOrPartitionException;
 import java.util.Map;
 
-/** Failures for the mocks to pass on. Any other is made of {@link ErrorDetails}. */
+/** Creates common exceptions to inject into the mocks. Construct other exceptions from {@link ErrorDetails}. */
 public final class MockErrors {
     private MockErrors() {}
 
-    /** No answer came in time: what was asked may have happened or not. */
+    /** Returns a retriable timeout whose outcome is {@link Outcome#INDETERMINATE}. */
     public static VarveException timeout() {
         return new TimeoutException(new ErrorDetails(
                 ErrorCode.DEADLINE_EXCEEDED,
                 "REQUEST_TIMED_OUT",
-                "no answer came in time",
+                "the request timed out",
                 "",
                 true,
                 Outcome.INDETERMINATE,
@@ -26,7 +26,7 @@ public final class MockErrors {
                 null));
     }
 
-    /** There is no such topic or partition: nothing has happened. */
+    /** Returns an exception for an unknown topic or partition, whose outcome is {@link Outcome#NOT_APPLIED}. */
     public static VarveException unknown(String topicOrPartition) {
         return new UnknownTopicOrPartitionException(
                 refusal(ErrorCode.NOT_FOUND, "UNKNOWN_TOPIC_OR_PARTITION", "there is no " + topicOrPartition));

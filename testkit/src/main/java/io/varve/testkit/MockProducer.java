@@ -29,9 +29,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A producer without a node. Records are serialized, and keys choose partitions, as with a real one. Every topic exists, with
- * one partition unless {@link #partitions} says otherwise. Sends succeed at once, or after {@link #hold} when the test says
- * so; callbacks run on the thread that decides. <i>Thread-safe.</i>
+ * An in-memory {@link Producer} for unit tests. It serializes records and maps keys to partitions like a real producer.
+ * Every topic exists, with one partition unless {@link #partitions} sets another number. Sends succeed immediately,
+ * unless {@link #hold} was called. Callbacks run on the thread that completes the send. <i>Thread-safe.</i>
  */
 public final class MockProducer<K, V> implements Producer<K, V> {
     private final Serde<K> keys;
@@ -52,12 +52,17 @@ public final class MockProducer<K, V> implements Producer<K, V> {
     private record Send<K, V>(
             ProducerRecord<K, V> record, int partition, int bytes, CompletableFuture<RecordMetadata> outcome) {}
 
+    /** Creates a mock that serializes keys and values with the given serdes. */
     public MockProducer(Serde<K> keys, Serde<V> values) {
         this.keys = keys;
         this.values = values;
     }
 
-    /** Gives a topic so many partitions. */
+    /**
+     * Sets the number of partitions of a topic.
+     *
+     * @throws IllegalArgumentException if the count is less than 1
+     */
     public synchronized MockProducer<K, V> partitions(String topic, int count) {
         if (count < 1) {
             throw new IllegalArgumentException("topic " + topic + " needs at least 1 partition, not " + count);
@@ -66,18 +71,21 @@ public final class MockProducer<K, V> implements Producer<K, V> {
         return this;
     }
 
-    /** From now on sends wait for {@link #completeNext}, {@link #failNext}, or a call that waits for them. */
+    /**
+     * Leaves subsequent sends pending. They complete when the test calls {@link #completeNext} or {@link #failNext}, or
+     * when {@link #flush}, {@link #sendSync} or {@link #close()} is called.
+     */
     public synchronized MockProducer<K, V> hold() {
         holds = true;
         return this;
     }
 
-    /** The records that have succeeded, in that order. */
+    /** Returns the records that were sent successfully, in the order in which they completed. */
     public synchronized List<ProducerRecord<K, V>> history() {
         return List.copyOf(stored);
     }
 
-    /** Lets the oldest send that waits succeed; false if none waits. */
+    /** Completes the oldest pending send successfully. Returns false if no send is pending. */
     public boolean completeNext() {
         Send<K, V> next;
         RecordMetadata place;
@@ -92,7 +100,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
         return true;
     }
 
-    /** Fails the oldest send that waits, or else the next one to come. See {@link MockErrors}. */
+    /** Fails the oldest pending send, or else the next send, with the given exception. See {@link MockErrors}. */
     public void failNext(VarveException error) {
         Send<K, V> next;
         synchronized (this) {
@@ -106,6 +114,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
         next.outcome().completeExceptionally(error);
     }
 
+    /** Returns true if the producer has been closed. */
     public synchronized boolean isClosed() {
         return closed;
     }
@@ -148,7 +157,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
 
     private void forbidInCallback(String method) {
         if (inCallback.contains(Thread.currentThread())) {
-            throw new IllegalStateException(method + " inside a callback would wait for itself");
+            throw new IllegalStateException(method + " would deadlock inside a send callback");
         }
     }
 
@@ -159,7 +168,8 @@ public final class MockProducer<K, V> implements Producer<K, V> {
         int partition =
                 Objects.requireNonNullElse(record.partition(), key == null ? 0 : Murmur2.partitionOf(key, count));
         if (partition >= count) {
-            throw MockErrors.unknown("partition " + partition + " among the " + count + " of topic " + record.topic());
+            throw MockErrors.unknown(
+                    "partition " + partition + " among the " + count + " partitions of topic " + record.topic());
         }
         return new Send<>(
                 record,
@@ -229,7 +239,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
                 .toList();
     }
 
-    /** Each record counts as a batch, of the bytes of its key and value. */
+    /** Returns the counters. Each record counts as one batch, whose size is that of its key and value. */
     @Override
     public synchronized ProducerMetrics metrics() {
         return new ProducerMetrics(
@@ -249,7 +259,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
         completeAll();
     }
 
-    /** Without any time, sends that wait fail. */
+    /** Closes the producer. Pending sends fail if the timeout is zero, and succeed otherwise. */
     @Override
     public void close(Duration timeout) {
         synchronized (this) {

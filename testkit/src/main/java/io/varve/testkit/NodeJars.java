@@ -87,7 +87,7 @@ record NodeJars(Path main) {
         try {
             return Files.createDirectories(own);
         } catch (IOException e) {
-            throw new IOException(own + " cannot be made: set XDG_CACHE_HOME to a directory that may be written", e);
+            throw new IOException("cannot create " + own + ": set XDG_CACHE_HOME to a writable directory", e);
         }
     }
 
@@ -109,7 +109,8 @@ record NodeJars(Path main) {
     private static InputStream open(String name) throws IOException {
         InputStream in = NodeJars.class.getResourceAsStream(INSIDE + name);
         if (in == null) {
-            throw new IOException("the test kit lacks its " + name + ": use its jar, which ./mvnw package makes");
+            throw new IOException(
+                    "the test kit's resource " + name + " is missing: use the jar that ./mvnw package builds");
         }
         return in;
     }

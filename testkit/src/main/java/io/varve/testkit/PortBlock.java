@@ -50,8 +50,8 @@ final class PortBlock implements AutoCloseable {
                 claim.close();
             }
         }
-        throw new IOException("no " + SIZE + " ports in a row are free from " + FIRST + " to " + END
-                + ": close nodes of other tests");
+        throw new IOException("cannot find " + SIZE + " consecutive free ports from " + FIRST + " to " + END
+                + ": stop the nodes of other tests");
     }
 
     @SuppressWarnings("EnumOrdinal") // any order will do

@@ -99,7 +99,7 @@ final class ServerProcess {
                 throw failure("did not start");
             }
             if (System.nanoTime() - deadline > 0 || Thread.currentThread().isInterrupted()) {
-                throw failure("is not ready in time");
+                throw failure("did not become ready in time");
             }
         }
     }

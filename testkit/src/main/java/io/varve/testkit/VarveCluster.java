@@ -9,23 +9,24 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Gives each test real nodes without topics or groups. Tests, and their {@code @BeforeEach} and {@code @AfterEach} methods,
- * may have parameters of the types {@link io.varve.client.VarveClient} and {@link VarveServer}.
+ * Runs JUnit 5 tests against a real cluster. Each test starts without consumer groups, and with only the topics listed
+ * in {@link #topics}. Test methods and {@code @BeforeEach} and {@code @AfterEach} methods can declare parameters of the
+ * types {@link io.varve.client.VarveClient} and {@link VarveServer}.
  *
- * <p>Nodes go from test to test, also of other classes, and are {@linkplain VarveServer#empty emptied} between them. Tests
- * that run at the same time never share any.
+ * <p>Tests with the same number of nodes and the same settings reuse a cluster, even across classes. It is
+ * {@linkplain VarveServer#empty emptied} between tests. Tests that run in parallel never share a cluster.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Inherited
 @ExtendWith(VarveExtension.class)
 public @interface VarveCluster {
-    /** How many nodes, 1 to 5. */
+    /** The number of nodes, from 1 to 5. */
     int brokers() default 1;
 
-    /** Topics that each test finds, with one partition each. */
+    /** The topics to create before each test, with one partition each. */
     String[] topics() default {};
 
-    /** Settings of the nodes, each {@code KEY=VALUE}; {@code varve node settings} lists them. */
+    /** The node settings, each as {@code KEY=VALUE}. The command {@code varve node settings} lists all settings. */
     String[] settings() default {};
 }

@@ -53,7 +53,8 @@ final class VarveExtension implements BeforeEachCallback, AfterEachCallback, Par
         Loan loan = test.getStore(OURS).get(Loan.class, Loan.class);
         if (loan == null) {
             throw new ParameterResolutionException(
-                    "nodes of @VarveCluster belong to one test: ask for them there or in @BeforeEach, or keep some of your own with VarveServer.start()");
+                    "the nodes of @VarveCluster belong to one test: declare the parameter on a test or @BeforeEach"
+                            + " method, or manage your own nodes with VarveServer.start()");
         }
         return parameter.getParameter().getType() == VarveServer.class
                 ? loan.server()

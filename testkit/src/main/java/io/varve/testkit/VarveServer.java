@@ -24,8 +24,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Real nodes on loopback, with their data in a temporary directory. Each is a process of its own, which shares no library
- * with the test and ends with it at the latest. They are numbered from 1; of three or more, the first three vote.
+ * A real cluster for tests, which listens on the loopback interface and stores its data in a temporary directory. Each
+ * node is a separate process that shares no libraries with the test and exits when the test's JVM does, if not before.
+ *
+ * <p>Node ids start at 1. In a cluster of three or more nodes, nodes 1 to 3 are the voters; otherwise node 1 is the
+ * only voter. Methods that accept a node id throw {@link IllegalArgumentException} for an unknown id.
  * <i>Thread-safe.</i>
  */
 public final class VarveServer implements AutoCloseable {
@@ -75,15 +78,20 @@ public final class VarveServer implements AutoCloseable {
         }
     }
 
-    /** One node, which takes requests when this returns. */
+    /** Starts a single node and waits until it is ready. */
     public static VarveServer start() {
         return start(1, Map.of());
     }
 
     /**
-     * So many nodes, with these settings each.
+     * Starts a cluster and waits until all nodes are ready.
      *
-     * @throws IllegalStateException with what a node said, if it does not start
+     * @param brokers the number of nodes, from 1 to 5
+     * @param settings node settings that apply to every node
+     * @throws IllegalArgumentException if the number is out of range, or a setting is one that the test kit manages:
+     *     {@code node.id}, {@code listeners}, {@code security}, {@code quorum.voters}, {@code storage.directories} or a
+     *     bind address
+     * @throws IllegalStateException if a node does not start; the message includes the end of its log
      */
     public static VarveServer start(int brokers, Map<String, String> settings) {
         if (brokers < 1 || brokers > PortBlock.NODES) {
@@ -91,15 +99,14 @@ public final class VarveServer implements AutoCloseable {
         }
         for (String key : settings.keySet()) {
             if (key.matches("node[.]id|listeners|security|quorum[.]voters|storage[.]directories|.*[.]bind")) {
-                throw new IllegalArgumentException(
-                        "the test kit chooses the setting " + key + " by itself: leave it out");
+                throw new IllegalArgumentException("the test kit manages the setting " + key + ": remove it");
             }
         }
         VarveServer server;
         try {
             server = new VarveServer(brokers, settings);
         } catch (IOException e) {
-            throw new UncheckedIOException("nodes for the test cannot be set up: " + e, e);
+            throw new UncheckedIOException("cannot set up the nodes for the test: " + e, e);
         }
         try {
             server.restart();
@@ -110,12 +117,12 @@ public final class VarveServer implements AutoCloseable {
         }
     }
 
-    /** For {@link VarveClient.Builder#bootstrap}. */
+    /** Returns the addresses of the gRPC listeners, for {@link VarveClient.Builder#bootstrap}. */
     public String bootstrap() {
         return addresses(PortBlock.Use.GRPC);
     }
 
-    /** For {@code bootstrap.servers} of Kafka's clients. */
+    /** Returns the addresses of the Kafka listeners, for the {@code bootstrap.servers} setting of Kafka clients. */
     public String kafkaBootstrap() {
         return addresses(PortBlock.Use.KAFKA);
     }
@@ -126,17 +133,20 @@ public final class VarveServer implements AutoCloseable {
                 .collect(Collectors.joining(","));
     }
 
-    /** Of a node's console, health and metrics. */
+    /** Returns the base URI of a node's HTTP server, which serves the console, health checks and metrics. */
     public URI http(int node) {
         return node(node).http();
     }
 
-    /** What a node has logged so far. */
+    /** Returns everything that a node has logged so far. */
     public String log(int node) {
         return node(node).log();
     }
 
-    /** The same client until {@link #empty} or {@link #close}, which close it with its producers and consumers. */
+    /**
+     * Returns a client with a request timeout of 30 seconds. The same instance is returned until {@link #empty} or
+     * {@link #close} closes it, together with its producers and consumers.
+     */
     public synchronized VarveClient client() {
         requireOpen();
         if (client == null) {
@@ -148,17 +158,19 @@ public final class VarveServer implements AutoCloseable {
         return client;
     }
 
-    /** Ends a node without warning, as {@code kill -9} does. */
+    /** Kills a node, as {@code kill -9} does. */
     public synchronized void kill(int node) {
         node(node).kill();
     }
 
-    /** Lets a node hand over what it leads, and waits for its end. */
+    /** Shuts a node down gracefully, so that it transfers its leaderships, and waits until it has exited. */
     public synchronized void stop(int node) {
         node(node).stop();
     }
 
-    /** Starts all nodes that do not run, with the data and addresses that they had, and waits until they take requests. */
+    /**
+     * Starts all nodes that are not running, with their previous data and addresses, and waits until they are ready.
+     */
     public synchronized void restart() {
         requireOpen();
         List<ServerProcess> down =
@@ -167,7 +179,10 @@ public final class VarveServer implements AutoCloseable {
         down.forEach(ServerProcess::awaitReady);
     }
 
-    /** Starts nodes that do not run, and deletes all groups and topics. Users, rules and quotas stay. */
+    /**
+     * Starts all nodes that are not running, closes the {@link #client}, and deletes all consumer groups and topics.
+     * Users, ACLs and quotas are kept.
+     */
     public synchronized void empty() {
         restart();
         closeClient();
@@ -181,7 +196,7 @@ public final class VarveServer implements AutoCloseable {
         }
     }
 
-    /** Ends the nodes and deletes their data. */
+    /** Terminates the nodes and deletes their data. */
     @Override
     public synchronized void close() {
         if (!closed) {
@@ -209,14 +224,14 @@ public final class VarveServer implements AutoCloseable {
 
     private void requireOpen() {
         if (closed) {
-            throw new IllegalStateException("these nodes were closed: start others");
+            throw new IllegalStateException("this VarveServer is closed: start a new one");
         }
     }
 
     private ServerProcess node(int id) {
         if (id < 1 || id > nodes.size()) {
             throw new IllegalArgumentException(
-                    "there is no node " + id + ": they are numbered from 1 to " + nodes.size());
+                    "there is no node " + id + ": the nodes are numbered from 1 to " + nodes.size());
         }
         return nodes.get(id - 1);
     }

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The cluster does not know who calls, or not by this password. */
+/** Authentication failed: the credentials are missing, wrong or expired, or the mechanism is not supported. */
 public final class AuthenticationException extends VarveException {
     private static final long serialVersionUID = 1L;
 

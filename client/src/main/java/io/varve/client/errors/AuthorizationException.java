@@ -4,7 +4,10 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** No rule allows this, or one forbids it; the message says who, what and to which thing. */
+/**
+ * Authorization failed: no ACL allows the operation, or an ACL denies it. The message names the principal, the
+ * operation and the resource.
+ */
 public final class AuthorizationException extends VarveException {
     private static final long serialVersionUID = 1L;
 
@@ -12,17 +15,20 @@ public final class AuthorizationException extends VarveException {
         super(details);
     }
 
-    /** Such as {@code User:billing}; empty if the node has not said. */
+    /** Returns the principal, such as {@code User:billing}, or an empty string if the node did not report it. */
     public String principal() {
         return details().metadata().getOrDefault("principal", "");
     }
 
-    /** Such as {@code write}; empty if the node has not said. */
+    /** Returns the operation, such as {@code write}, or an empty string if the node did not report it. */
     public String operation() {
         return details().metadata().getOrDefault("operation", "");
     }
 
-    /** Such as {@code topic:orders}, or {@code cluster}; empty if the node has not said. */
+    /**
+     * Returns the resource, such as {@code topic:orders} or {@code cluster}, or an empty string if the node did not
+     * report it.
+     */
     public String resource() {
         return details().metadata().getOrDefault("resource", "");
     }

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** All of the producer's buffer memory is taken. */
+/** The producer's buffer memory is exhausted. The record was not sent. */
 public final class BufferExhaustedException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The group has no coordinator at this moment, or it could not store the change. */
+/** The group currently has no coordinator, or the coordinator could not store the change. */
 public final class CoordinatorNotAvailableException extends VarveException {
     private static final long serialVersionUID = 1L;
 

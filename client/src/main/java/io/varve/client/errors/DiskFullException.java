@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The node's disk has too little free space for appends. Reads and deletes go on. */
+/** The node has too little free disk space to append records. Reads and deletions still work. */
 public final class DiskFullException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The leader has had these records already. */
+/** The leader has already appended a batch with this sequence number. */
 public final class DuplicateSequenceException extends VarveException {
     private static final long serialVersionUID = 1L;
 

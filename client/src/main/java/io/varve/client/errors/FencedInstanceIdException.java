@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** Another process has taken the place of this static member. */
+/** Another consumer with the same instance id has replaced this static member. */
 public final class FencedInstanceIdException extends VarveException {
     private static final long serialVersionUID = 1L;
 

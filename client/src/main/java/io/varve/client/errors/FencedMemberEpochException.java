@@ -4,7 +4,10 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The group went on without the consumer, and others may read its partitions. The next poll joins anew. */
+/**
+ * The coordinator has fenced this member, and other members may be consuming its partitions. The next poll rejoins the
+ * group.
+ */
 public final class FencedMemberEpochException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** There is no such group. */
+/** The consumer group does not exist. */
 public final class GroupIdNotFoundException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The group has as many members as it may have. */
+/** The consumer group has reached its maximum number of members, {@code group.consumer.max.size}. */
 public final class GroupMaxSizeReachedException extends VarveException {
     private static final long serialVersionUID = 1L;
 

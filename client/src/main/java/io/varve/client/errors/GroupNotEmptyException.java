@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The group has members, so that it can neither be deleted nor have its positions moved. */
+/** The consumer group has members, so it cannot be deleted and its committed offsets cannot be reset. */
 public final class GroupNotEmptyException extends VarveException {
     private static final long serialVersionUID = 1L;
 

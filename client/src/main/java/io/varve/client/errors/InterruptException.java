@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The thread was interrupted while it waited; its interrupt flag is set again. */
+/** The thread was interrupted during a blocking call. The client has restored the thread's interrupt flag. */
 public final class InterruptException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A setting that is unknown, of the wrong type or out of range. */
+/** A config or setting is unknown, has the wrong type or is out of range. */
 public final class InvalidConfigurationException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A group id that is empty or too long. */
+/** The group id is empty or too long. */
 public final class InvalidGroupIdException extends VarveException {
     private static final long serialVersionUID = 1L;
 

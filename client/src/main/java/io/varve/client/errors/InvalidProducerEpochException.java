@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** Another producer took over this one's id. */
+/** The producer is fenced: the leader has seen a newer epoch of its producer id. */
 public final class InvalidProducerEpochException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,9 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A batch whose parts contradict each other. */
+/**
+ * A record or batch is invalid: for example, the batch is inconsistent, or a record for a compacted topic has no key.
+ */
 public final class InvalidRecordException extends VarveException {
     private static final long serialVersionUID = 1L;
 

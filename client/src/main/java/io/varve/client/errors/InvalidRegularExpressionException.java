@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A pattern for topics that the nodes do not understand: they take RE2's syntax. */
+/** The topic pattern is not a valid RE2 regular expression. */
 public final class InvalidRegularExpressionException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** Replicas that cannot be placed like this. */
+/** The replica assignment is invalid. */
 public final class InvalidReplicaAssignmentException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A replication factor out of range, or above the number of nodes. */
+/** The replication factor is out of range or exceeds the number of nodes. */
 public final class InvalidReplicationFactorException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A request that contradicts itself. */
+/** The request is malformed or inconsistent. */
 public final class InvalidRequestException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A setting of acks that is not one, or that idempotence does not allow. */
+/** The {@code acks} value is invalid, or is not {@code all} although idempotence is enabled. */
 public final class InvalidRequiredAcksException extends VarveException {
     private static final long serialVersionUID = 1L;
 

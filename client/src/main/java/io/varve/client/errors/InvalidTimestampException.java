@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A timestamp that the topic does not take. */
+/** A record's timestamp is outside the range that the topic accepts. */
 public final class InvalidTimestampException extends VarveException {
     private static final long serialVersionUID = 1L;
 

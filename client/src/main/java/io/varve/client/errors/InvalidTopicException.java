@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A name that no topic can have. */
+/** The topic name is invalid. */
 public final class InvalidTopicException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The partition has no leader at the moment. */
+/** The partition currently has no leader. */
 public final class LeaderNotAvailableException extends VarveException {
     private static final long serialVersionUID = 1L;
 

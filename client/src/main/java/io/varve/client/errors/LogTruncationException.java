@@ -4,7 +4,10 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The records before the position are not those that were read there: the log lost its end in an unclean election. */
+/**
+ * The log was truncated by an unclean leader election, so the records before the consumer's position are no longer the
+ * ones that it read.
+ */
 public final class LogTruncationException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The node asked is not the active controller. */
+/** The node that received the request is not the active controller. */
 public final class NotControllerException extends VarveException {
     private static final long serialVersionUID = 1L;
 

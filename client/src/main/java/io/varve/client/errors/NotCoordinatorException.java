@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** Another node looks after the group; the metadata has its id as {@code coordinator}. */
+/** The node is not the group's coordinator. The metadata key {@code coordinator} has the coordinator's node id. */
 public final class NotCoordinatorException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The in-sync set is below its minimum; nothing was appended. */
+/** The ISR is smaller than {@code min.insync.replicas}, so the leader did not append the records. */
 public final class NotEnoughReplicasException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The node asked does not lead the partition. */
+/** The node that received the request is not the partition's leader. */
 public final class NotLeaderOrFollowerException extends VarveException {
     private static final long serialVersionUID = 1L;
 

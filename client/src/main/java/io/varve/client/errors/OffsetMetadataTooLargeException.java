@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The text beside a committed position is too long. */
+/** The metadata string of a committed offset is too long. */
 public final class OffsetMetadataTooLargeException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A position before the first offset that exists, or behind the end. */
+/** The offset is before the log start offset or beyond the end of the log. */
 public final class OffsetOutOfRangeException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** No majority of the metadata quorum answers. */
+/** A majority of the metadata quorum's voters is unavailable. */
 public final class QuorumUnavailableException extends VarveException {
     private static final long serialVersionUID = 1L;
 

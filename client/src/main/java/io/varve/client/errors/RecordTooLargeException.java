@@ -4,7 +4,10 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A record or batch above the topic's limit; the metadata has {@code limit} and {@code actual}. */
+/**
+ * A record or batch exceeds the topic's {@code max.message.bytes}. The metadata keys {@code limit} and {@code actual}
+ * have both sizes.
+ */
 public final class RecordTooLargeException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** Positions were committed under an assignment that has changed since. */
+/** The offset commit used an outdated member epoch, because the member's assignment has changed. */
 public final class StaleMemberEpochException extends VarveException {
     private static final long serialVersionUID = 1L;
 

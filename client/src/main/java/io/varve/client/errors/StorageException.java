@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A disk of the node failed. */
+/** A storage directory of the node has failed. */
 public final class StorageException extends VarveException {
     private static final long serialVersionUID = 1L;
 

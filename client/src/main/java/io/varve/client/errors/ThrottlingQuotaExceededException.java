@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A queue or memory budget of the node is full. */
+/** The node rejected the request because a quota, queue or memory budget is exhausted. */
 public final class ThrottlingQuotaExceededException extends VarveException {
     private static final long serialVersionUID = 1L;
 

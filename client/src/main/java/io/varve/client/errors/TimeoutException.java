@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** No answer within the time allowed. */
+/** The operation did not complete within its timeout. {@link #outcome} states whether it may have been applied. */
 public final class TimeoutException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A topic of this name exists. */
+/** A topic with this name already exists. */
 public final class TopicExistsException extends VarveException {
     private static final long serialVersionUID = 1L;
 

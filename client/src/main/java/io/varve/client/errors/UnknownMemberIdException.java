@@ -4,7 +4,10 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The group does not know the consumer any more: it was silent for too long, or was removed. The next poll joins anew. */
+/**
+ * The consumer is no longer a member of its group, for example because its session timed out or it was removed. The
+ * next poll rejoins the group.
+ */
 public final class UnknownMemberIdException extends VarveException {
     private static final long serialVersionUID = 1L;
 

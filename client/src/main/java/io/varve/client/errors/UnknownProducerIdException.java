@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The leader has forgotten this producer. */
+/** The leader no longer has state for this producer id. */
 public final class UnknownProducerIdException extends VarveException {
     private static final long serialVersionUID = 1L;
 

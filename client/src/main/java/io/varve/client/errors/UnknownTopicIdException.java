@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The topic was deleted, perhaps created again. */
+/** No topic has this id. The topic was deleted, and may have been recreated under the same name. */
 public final class UnknownTopicIdException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** No topic of this name, or no partition of this number in it. */
+/** The topic or partition does not exist. */
 public final class UnknownTopicOrPartitionException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A static member of this name is there already, and has not left. */
+/** Another static member with the same instance id is still in the group. */
 public final class UnreleasedInstanceIdException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A way to share out partitions that the nodes do not know. */
+/** The coordinator does not support the requested partition assignor. */
 public final class UnsupportedAssignorException extends VarveException {
     private static final long serialVersionUID = 1L;
 

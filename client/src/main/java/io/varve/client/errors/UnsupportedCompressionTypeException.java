@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** A codec that the node does not know. */
+/** The node does not support the compression codec. */
 public final class UnsupportedCompressionTypeException extends VarveException {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ package io.varve.client.errors;
 import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 
-/** The consumer was woken up or closed by another thread. */
+/** Another thread interrupted a blocking call by waking up or closing the consumer. */
 public final class WakeupException extends VarveException {
     private static final long serialVersionUID = 1L;
 

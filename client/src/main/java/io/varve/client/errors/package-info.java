@@ -1,4 +1,7 @@
-/** Failures by reason, named like Kafka's where the condition is the same. Depends on {@code io.varve.client} only. */
+/**
+ * The subclasses of {@link io.varve.client.VarveException}, which identify the reason for a failure. They are named
+ * after Kafka's exceptions where the condition is the same. This package depends only on {@code io.varve.client}.
+ */
 @NullMarked
 package io.varve.client.errors;
 

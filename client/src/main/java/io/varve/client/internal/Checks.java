@@ -7,7 +7,7 @@ final class Checks {
 
     static void range(String name, long value, long min, long max) {
         if (value < min || value > max) {
-            throw new IllegalArgumentException(name + " is " + value + ", allowed are " + min + " to " + max);
+            throw new IllegalArgumentException(name + " is " + value + ", but must be from " + min + " to " + max);
         }
     }
 }

@@ -119,7 +119,7 @@ public final class ClientContext implements AutoCloseable {
 
     /** For whoever caught an InterruptedException: sets the thread's flag again. */
     public static InterruptException interrupted() {
-        return interrupted("waiting for an answer");
+        return interrupted("waiting for a response");
     }
 
     /** As {@link #interrupted()}, of something that did not happen. */
@@ -145,7 +145,8 @@ public final class ClientContext implements AutoCloseable {
             try {
                 part.close();
             } catch (Exception e) {
-                throw new IllegalStateException("closing a part of the client failed", e);
+                throw new IllegalStateException(
+                        "could not close a producer, consumer or subscription of the client", e);
             }
         }
         cluster.close();

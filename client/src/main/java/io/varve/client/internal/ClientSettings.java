@@ -52,7 +52,7 @@ public record ClientSettings(
     public ClientSettings {
         bootstrap = List.copyOf(bootstrap);
         if (bootstrap.isEmpty()) {
-            throw new IllegalArgumentException("no bootstrap address: give at least one host:port");
+            throw new IllegalArgumentException("no bootstrap address is set: specify at least one host:port");
         }
         Checks.range("requestTimeout (ms)", requestTimeout.toMillis(), 1, 3_600_000L);
     }

@@ -103,7 +103,7 @@ public final class Cluster {
 
     private static void fail(CompletableFuture<?> future) {
         future.completeExceptionally(Exceptions.of(Errors.local(
-                ErrorCode.CANCELLED, "CLIENT_CLOSED", "the client was closed before there was an answer", "")));
+                ErrorCode.CANCELLED, "CLIENT_CLOSED", "the client was closed before a response arrived", "")));
     }
 
     /** Takes in what a node said; older news than what is known changes nothing. */
@@ -148,8 +148,8 @@ public final class Cluster {
             if (metadata == null) {
                 mine.completeExceptionally(failure);
             } else if (metadata.getTopicsCount() != 1) {
-                mine.completeExceptionally(new IllegalStateException(
-                        "asked for topic " + topic + ", got " + metadata.getTopicsCount() + " topics"));
+                mine.completeExceptionally(new IllegalStateException("the metadata response for topic " + topic
+                        + " has " + metadata.getTopicsCount() + " topics instead of 1"));
             } else {
                 mine.complete(metadata.getTopics(0));
             }

@@ -96,7 +96,7 @@ public final class Connections implements AutoCloseable {
         try {
             next = inUse.renewed();
         } catch (TlsFileException e) {
-            LOG.warn("{}; the files before stay in use", e.getMessage());
+            LOG.warn("{}; the client keeps using the previous TLS files", e.getMessage());
         }
         synchronized (channels) {
             retired.forEach(ManagedChannel::shutdown); // only now: a call may have been about to begin on one
@@ -254,7 +254,7 @@ public final class Connections implements AutoCloseable {
             if (status.isOk() && answer != null) {
                 future.complete(answer);
             } else {
-                Status failure = status.isOk() ? Status.INTERNAL.withDescription("no answer") : status;
+                Status failure = status.isOk() ? Status.INTERNAL.withDescription("the node sent no response") : status;
                 future.completeExceptionally(Exceptions.of(Errors.of(failure.asRuntimeException(trailers), what)));
             }
         }

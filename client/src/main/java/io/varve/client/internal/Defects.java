@@ -26,8 +26,8 @@ public final class Defects {
                 "UNKNOWN_SERVER_ERROR",
                 what + " failed: " + root,
                 linkage == null
-                        ? "see the log"
-                        : "a library on the class path is missing, or older than the client needs: "
+                        ? "see the client's log"
+                        : "a library on the class path is missing, or older than the client requires; found "
                                 + Libraries.found(),
                 false,
                 outcome,

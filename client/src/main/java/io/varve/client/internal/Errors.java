@@ -60,17 +60,12 @@ public final class Errors {
             case UNAVAILABLE, CANCELLED, ABORTED ->
                 network(what + " failed: " + said, neverSent(failure) ? Outcome.NOT_APPLIED : Outcome.INDETERMINATE);
             case DEADLINE_EXCEEDED ->
-                details(
-                        status.getCode(),
-                        "REQUEST_TIMED_OUT",
-                        what + " was not answered in time",
-                        true,
-                        Outcome.INDETERMINATE);
+                details(status.getCode(), "REQUEST_TIMED_OUT", what + " timed out", true, Outcome.INDETERMINATE);
             case UNIMPLEMENTED ->
                 details(
                         status.getCode(),
                         "UNSUPPORTED_VERSION",
-                        what + " is not something that this node can do: " + said,
+                        what + " is not supported by this node: " + said,
                         false,
                         Outcome.NOT_APPLIED);
             case RESOURCE_EXHAUSTED ->
@@ -102,7 +97,7 @@ public final class Errors {
      */
     public static ErrorDetails ended(Status status, Metadata trailers, String what, Outcome outcome) {
         return status.isOk()
-                ? network(what + " was ended by the node", outcome)
+                ? network(what + " was closed by the node", outcome)
                 : of(status.asRuntimeException(trailers), what);
     }
 

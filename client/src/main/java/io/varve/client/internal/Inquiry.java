@@ -215,7 +215,7 @@ final class Inquiry<Q, R> {
                         ? "cannot reach " + tried + " within " + ms + " ms: "
                                 + why(failures.keySet().iterator().next(), first)
                         : "cannot reach any of " + failures.size() + " nodes within " + ms + " ms (" + why + ")",
-                "check that a node runs and listens there",
+                "check that a node is running and listening at that address",
                 true,
                 applied ? Outcome.INDETERMINATE : Outcome.NOT_APPLIED,
                 Map.of("address", tried),

@@ -64,18 +64,19 @@ public final class Libraries {
         for (Module module : MODULES) {
             String version = found.get(module.name);
             if (version == null) {
-                wrong.add(module.name + " is missing, " + module.oldest + " is needed");
+                wrong.add(module.name + " is missing, but at least " + module.oldest + " is required");
             } else if (isOlder(version, module.oldest)) {
-                wrong.add(module.name + " is " + version + ", at least " + module.oldest + " is needed");
+                wrong.add(module.name + " is " + version + ", but at least " + module.oldest + " is required");
             }
         }
         if (!wrong.isEmpty()) {
             throw new UnsupportedVersionException(new ErrorDetails(
                     ErrorCode.FAILED_PRECONDITION,
                     "UNSUPPORTED_VERSION",
-                    "libraries beside the Varve client do not fit it: " + String.join("; ", wrong),
-                    "another dependency decides their versions: import grpc-bom, netty-bom and protobuf-bom in the versions"
-                            + " that the client needs, before it",
+                    "the class path has libraries that are incompatible with the Varve client: "
+                            + String.join("; ", wrong),
+                    "import grpc-bom, netty-bom and protobuf-bom in the required versions, before the dependency that"
+                            + " selects the older ones",
                     false,
                     Outcome.NOT_APPLIED,
                     Map.copyOf(found),

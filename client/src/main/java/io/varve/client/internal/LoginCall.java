@@ -58,7 +58,7 @@ final class LoginCall extends ClientCall.Listener<LoginResponse> {
         } else if (scram.isProof(answer.getMessage().toByteArray())) {
             result.complete(answer);
         } else {
-            giveUp("the node cannot prove that it knows this user");
+            giveUp("the node's SCRAM signature is invalid, so it has not proven that it knows this user");
         }
     }
 
@@ -91,7 +91,9 @@ final class LoginCall extends ClientCall.Listener<LoginResponse> {
         if (ErrorReasons.fromThrowable(failure).isPresent()) {
             result.completeExceptionally(failure);
         } else if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-            fail(ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION, "the node is of a release without logins");
+            fail(
+                    ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
+                    "the node runs a release that does not support authentication");
         } else {
             fail(ErrorReason.ERROR_REASON_NETWORK_EXCEPTION, CallFailure.text(failure));
         }
@@ -101,7 +103,7 @@ final class LoginCall extends ClientCall.Listener<LoginResponse> {
     private void fail(ErrorReason reason, String why) {
         result.completeExceptionally(ErrorReasons.toStatus(ErrorReasons.error(
                 reason,
-                login.user() + " cannot log in: " + why,
+                login.user() + " cannot authenticate: " + why,
                 "",
                 io.varve.proto.v1.Outcome.OUTCOME_NOT_APPLIED,
                 Map.of())));

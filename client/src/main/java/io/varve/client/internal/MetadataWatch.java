@@ -127,7 +127,7 @@ final class MetadataWatch {
         if (behind && watch.heardNanos - behindSinceNanos >= LAG_NANOS) {
             behind = false;
             log.debug(
-                    "node at {} is at metadata index {}, others are at {}",
+                    "the node at {} is at metadata index {}, but other nodes are at {}",
                     watch.address,
                     message.getMetadataIndex(),
                     routes.index());
@@ -139,7 +139,7 @@ final class MetadataWatch {
         if (watch != current && watch != next) {
             return;
         }
-        log.debug("metadata of {} ended: {}", watch.address, status);
+        log.debug("the metadata stream from {} ended: {}", watch.address, status);
         moveOn(watch);
     }
 
@@ -171,12 +171,12 @@ final class MetadataWatch {
         long now = System.nanoTime();
         Watch coming = next;
         if (coming != null && now - coming.heardNanos >= OPENING_NANOS) {
-            log.debug("no metadata of {} within {} ms", coming.address, OPENING_NANOS / 1_000_000);
+            log.debug("received no metadata from {} within {} ms", coming.address, OPENING_NANOS / 1_000_000);
             moveOn(coming);
         }
         Watch open = current;
         if (open != null && now - open.heardNanos >= SILENCE_NANOS) {
-            log.debug("no sign of life of {} for {} ms", open.address, SILENCE_NANOS / 1_000_000);
+            log.debug("received no heartbeat from {} for {} ms", open.address, SILENCE_NANOS / 1_000_000);
             moveOn(open);
         }
     }
@@ -192,7 +192,7 @@ final class MetadataWatch {
             }
         } catch (RuntimeException | Error e) {
             if (!closed) { // else the connections went while it ran
-                log.error("following the metadata failed", e);
+                log.error("the metadata watch failed", e);
             }
         }
     }
@@ -227,7 +227,7 @@ final class MetadataWatch {
 
         void cancel() {
             if (call != null) {
-                call.cancel("another node is followed now", null);
+                call.cancel("the client switched to another metadata stream", null);
             }
         }
 

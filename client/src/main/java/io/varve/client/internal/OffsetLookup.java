@@ -166,7 +166,7 @@ public final class OffsetLookup {
             throw Exceptions.of(Errors.local(
                     ErrorCode.INTERNAL,
                     "UNKNOWN_SERVER_ERROR",
-                    "ListOffsets answered for " + offsets.keySet() + ", asked for " + partitions,
+                    "ListOffsets returned offsets for " + offsets.keySet() + ", but the request was for " + partitions,
                     ""));
         }
         return offsets;
@@ -176,7 +176,7 @@ public final class OffsetLookup {
         if (topic == null || topic.hasError()) {
             throw Exceptions.of(
                     topic == null
-                            ? failure(partition, "UNKNOWN_TOPIC_OR_PARTITION", "topic is not in the metadata")
+                            ? failure(partition, "UNKNOWN_TOPIC_OR_PARTITION", "the topic is not in the metadata")
                             : Errors.of(topic.getError()));
         }
         PartitionMetadata metadata = TopicViews.partition(topic, partition.partition());
@@ -187,7 +187,7 @@ public final class OffsetLookup {
                     "the topic has " + topic.getPartitionsCount() + " partitions, numbered from 0"));
         }
         if (metadata.getLeader() == 0) {
-            throw Exceptions.of(failure(partition, "LEADER_NOT_AVAILABLE", "no leader at the moment"));
+            throw Exceptions.of(failure(partition, "LEADER_NOT_AVAILABLE", "there is currently no leader"));
         }
         return metadata.getLeader();
     }

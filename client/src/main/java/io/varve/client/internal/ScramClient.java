@@ -38,12 +38,13 @@ final class ScramClient {
         if (!mechanism.matches("SCRAM-SHA-(256|512)")
                 || !parts.matches()
                 || !parts.group(1).startsWith(nonce)) {
-            throw new IllegalArgumentException("the node's answer is none of SCRAM");
+            throw new IllegalArgumentException("the node's response is not a valid SCRAM challenge");
         }
         int iterations = Integer.parseInt(parts.group(3));
         if (iterations < LEAST_ITERATIONS || iterations > PasswordKeys.ITERATIONS) {
-            throw new IllegalArgumentException("the node wants the password hashed " + iterations + " times, not "
-                    + LEAST_ITERATIONS + " to " + PasswordKeys.ITERATIONS);
+            throw new IllegalArgumentException(
+                    "the node requests " + iterations + " SCRAM iterations, but the client accepts only "
+                            + LEAST_ITERATIONS + " to " + PasswordKeys.ITERATIONS);
         }
         String hash = mechanism.substring("SCRAM-".length());
         byte[] salted = PasswordKeys.salted(

@@ -21,15 +21,17 @@ final class TlsFailures {
     static @Nullable ErrorDetails of(Status status, Throwable failure, String what) {
         if (TlsMismatch.isWantedThere(status)) {
             return failed(
-                    what + " failed: the node speaks TLS there, and this client does not",
-                    "give it the cluster's ca.crt: --ca FILE, VARVE_CA, a profile, or tls(..) of the client");
+                    what + " failed: the listener speaks TLS, but this client does not",
+                    "specify the cluster's ca.crt with --ca FILE, VARVE_CA, a profile, or tls(..) in the Java client");
         }
         Throwable untrusted = CallFailure.find(failure, UntrustedCertificateException.class);
         if (untrusted != null) {
             return failed(what + " failed: " + untrusted.getMessage(), "");
         }
         return TlsMismatch.isMissingThere(status)
-                ? failed(what + " failed: the node does not speak TLS there", "leave out --ca and VARVE_CA, or tls(..)")
+                ? failed(
+                        what + " failed: this client speaks TLS, but the listener does not",
+                        "omit --ca and VARVE_CA, or tls(..) in the Java client")
                 : null;
     }
 

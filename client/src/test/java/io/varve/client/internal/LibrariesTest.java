@@ -55,8 +55,8 @@ class LibrariesTest {
         found.remove("grpc-stub");
         assertThatThrownBy(() -> Libraries.check(found))
                 .isInstanceOf(UnsupportedVersionException.class)
-                .hasMessageContaining("netty-common is 4.1.110.Final, at least 4.2.0 is needed")
-                .hasMessageContaining("protobuf-java is 3, at least 4.")
+                .hasMessageContaining("netty-common is 4.1.110.Final, but at least 4.2.0 is required")
+                .hasMessageContaining("protobuf-java is 3, but at least 4.")
                 .hasMessageContaining("grpc-stub is missing")
                 .hasMessageNotContaining("netty-transport");
     }

@@ -38,7 +38,7 @@ final class Answers {
             throw Exceptions.of(Errors.local(
                     ErrorCode.INTERNAL,
                     "UNKNOWN_SERVER_ERROR",
-                    call + " answered " + items.size() + " items for " + expected,
+                    call + " returned " + items.size() + " results instead of " + expected,
                     ""));
         }
         return items;

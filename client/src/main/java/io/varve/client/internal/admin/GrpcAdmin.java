@@ -166,7 +166,8 @@ public final class GrpcAdmin implements Admin, AdminMessages {
         DeleteRecordsRequest.Builder request = DeleteRecordsRequest.newBuilder();
         beforeOffsets.forEach((partition, offset) -> {
             if (offset < 0) {
-                throw new IllegalArgumentException("before offset " + offset + " of " + partition + " is below 0");
+                throw new IllegalArgumentException("cannot delete records of " + partition + " before offset " + offset
+                        + ": the offset is negative");
             }
             request.addPartitionsBuilder()
                     .setTopic(partition.topic())

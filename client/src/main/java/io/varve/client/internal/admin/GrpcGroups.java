@@ -41,7 +41,7 @@ final class GrpcGroups implements AdminGroups {
     @Override
     public CompletableFuture<Listed<GroupListing>> list(Collection<GroupState> states) {
         if (states.contains(GroupState.UNKNOWN)) {
-            throw new IllegalArgumentException("no node knows which groups are in state UNKNOWN");
+            throw new IllegalArgumentException("groups cannot be filtered by the state UNKNOWN");
         }
         ListGroupsRequest request = ListGroupsRequest.newBuilder()
                 .addAllStates(states.stream()

@@ -34,13 +34,14 @@ final class GrpcPlacement implements AdminPlacement {
     public CompletableFuture<List<ItemResult<TopicPartition>>> move(
             Map<TopicPartition, List<Integer>> replicas, long bytesPerSecond) {
         if (bytesPerSecond < 0) {
-            throw new IllegalArgumentException("bytesPerSecond is " + bytesPerSecond + ", and 0 means no limit");
+            throw new IllegalArgumentException(
+                    "bytesPerSecond is " + bytesPerSecond + ", but must be positive, or 0 for no limit");
         }
         AlterReassignmentsRequest.Builder request =
                 AlterReassignmentsRequest.newBuilder().setBytesPerSecond(bytesPerSecond);
         replicas.forEach((partition, nodes) -> {
             if (nodes.isEmpty()) {
-                throw new IllegalArgumentException("partition " + partition + " needs a replica");
+                throw new IllegalArgumentException("partition " + partition + " needs at least one replica");
             }
             request.addPartitionsBuilder()
                     .setTopic(partition.topic())

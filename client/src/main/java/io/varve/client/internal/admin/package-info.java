@@ -1,4 +1,7 @@
-/** The admin: public calls to RPCs and answers to public values. May depend on everything of {@code internal}. */
+/**
+ * Implements the admin interfaces by translating calls to RPCs and responses to the public value types. It may depend
+ * on any {@code internal} package.
+ */
 @NullMarked
 package io.varve.client.internal.admin;
 

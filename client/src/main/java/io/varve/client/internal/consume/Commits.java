@@ -238,7 +238,7 @@ final class Commits {
         void failIfLate(Identity now) {
             ErrorDetails refused = now.memberId().equals(memberId)
                     ? membership.lateRefusal(offsets.keySet())
-                    : noMember(group, "it has left, or lost its place");
+                    : noMember(group, "it left the group or was removed from it");
             if (refused != null) {
                 fail(refused);
             }
@@ -264,8 +264,9 @@ final class Commits {
         return new ErrorDetails(
                 ErrorCode.FAILED_PRECONDITION,
                 "UNKNOWN_MEMBER_ID",
-                "group " + group + ": nothing was committed, because the group went on without this consumer: " + why,
-                "poll again to join anew; what was not committed is read again, perhaps by another member",
+                "group " + group + ": no offsets were committed, because this consumer does not own the partitions: "
+                        + why,
+                "poll again to rejoin the group; uncommitted records are delivered again, possibly to another member",
                 false,
                 Outcome.NOT_APPLIED,
                 Map.of("group", group),

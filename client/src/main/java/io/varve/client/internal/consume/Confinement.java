@@ -17,10 +17,10 @@ final class Confinement {
     void enter() {
         if (!lock.tryLock()) {
             Thread other = inside;
-            throw new ConcurrentModificationException("a consumer belongs to one thread at a time: "
+            throw new ConcurrentModificationException("a consumer is not safe for multi-threaded access: "
                     + Thread.currentThread().getName() + " called it while "
                     + (other == null ? "another thread" : other.getName())
-                    + " was inside; only wakeup, close and metrics may be called then");
+                    + " was using it; only wakeup, close and metrics may be called concurrently");
         }
         inside = Thread.currentThread();
     }

@@ -94,6 +94,7 @@ final class FetchedBatches {
 
     private static InvalidBatchException cut(int at, int size, int left) {
         return new InvalidBatchException(
-                BatchCheck.Kind.TOO_SHORT, "batch of " + size + " bytes at byte " + at + ", " + left + " are there");
+                BatchCheck.Kind.TOO_SHORT,
+                "the batch at byte " + at + " needs " + size + " bytes, but " + left + " remain");
     }
 }

@@ -154,11 +154,11 @@ final class GroupMembership implements SessionCall.Events {
     private synchronized void ended(int session, ErrorDetails error) {
         if (++endsInARow % ENDS_PER_WARNING == 0) {
             log.warn(
-                    "group {}: the consumer has no coordinator, and tries on and on: {}",
+                    "group {}: the consumer cannot reach its coordinator and keeps retrying: {}",
                     settings.id(),
                     error.message());
         } else {
-            log.debug("group {}: a session ended: {}", settings.id(), error.message());
+            log.debug("group {}: the session with the coordinator ended: {}", settings.id(), error.message());
         }
         perform(core.ended(session, error, System.nanoTime()));
     }
@@ -223,8 +223,8 @@ final class GroupMembership implements SessionCall.Events {
                         failure != null
                                 ? ClientContext.asVarveException(failure).details()
                                 : Errors.network(
-                                        "node " + open.node() + ", which looks after group " + settings.id()
-                                                + ", was not known yet",
+                                        "node " + open.node() + ", the coordinator of group " + settings.id()
+                                                + ", was not in the client's metadata yet",
                                         Outcome.NOT_APPLIED)));
     }
 
@@ -242,7 +242,8 @@ final class GroupMembership implements SessionCall.Events {
         return context.cluster()
                 .askAny(GroupServiceGrpc.getHeartbeatMethod(), leave, true)
                 .exceptionally(failure -> {
-                    log.debug("group {}: leaving was not answered: {}", settings.id(), failure.getMessage());
+                    log.debug(
+                            "group {}: the request to leave the group failed: {}", settings.id(), failure.getMessage());
                     return HeartbeatResponse.getDefaultInstance();
                 });
     }

@@ -102,7 +102,7 @@ final class PositionFinder {
                 });
         ask(List.of(cursor), nearest, (c, offset) -> {
             log.warn(
-                    "partition {}: position {} does not exist, reading goes on at {}: {}",
+                    "partition {}: offset {} is out of range, resetting the position to {}: {}",
                     p,
                     c.position,
                     offset,
@@ -136,14 +136,14 @@ final class PositionFinder {
     /** A question of the cursor's has no answer although it was repeated. */
     void failed(PartitionCursor cursor, @Nullable Throwable failure, long now) {
         ErrorDetails error = failure == null
-                ? Errors.network("no answer", Outcome.NOT_APPLIED)
+                ? Errors.network("the node sent no response", Outcome.NOT_APPLIED)
                 : ClientContext.asVarveException(failure).details();
         cursor.backOff(now);
         boolean lostContact = error.code() == ErrorCode.UNAVAILABLE || error.code() == ErrorCode.DEADLINE_EXCEEDED;
         boolean wasThere = context.cluster().known(cursor.partition.topic()) != null;
         if (lostContact && (wasThere || error.reason().startsWith("COORDINATOR_"))) {
             // The cluster restarts, or the network is away for a while.
-            log.warn("partition {}: reading stands still: {}", cursor.partition, error.message());
+            log.warn("partition {}: the consumer is stalled and keeps retrying: {}", cursor.partition, error.message());
         } else {
             cursor.fail(error, false);
         }
@@ -168,7 +168,7 @@ final class PositionFinder {
                 "NO_OFFSET_FOR_PARTITION",
                 group == null
                         ? "partition " + cursor.partition + " has no position to read from"
-                        : "group " + group.id() + " has no position for partition " + cursor.partition,
+                        : "group " + group.id() + " has no committed offset for partition " + cursor.partition,
                 "seek first, or build the consumer with startFrom");
     }
 }

@@ -89,9 +89,8 @@ final class Rebalances {
     void subscribe(GroupSubscription wanted, RebalanceListener newListener) {
         forbidInListener();
         if (!isSubscribed() && !cursors.isEmpty()) {
-            throw new IllegalStateException(
-                    "partitions " + cursors.keySet()
-                            + " are assigned to this consumer by assign: take them back with assign(List.of()) before subscribe");
+            throw new IllegalStateException("partitions " + cursors.keySet()
+                    + " are manually assigned to this consumer: call assign(List.of()) before subscribe");
         }
         listener = newListener;
         membership.subscribe(wanted);
@@ -132,7 +131,7 @@ final class Rebalances {
         PartitionChanges changes = membership.polled();
         if (!changes.lostWhy().isEmpty()) {
             log.warn(
-                    "{}; {} partitions are lost, and the consumer joins anew",
+                    "{}; the consumer lost {} partitions and is rejoining the group",
                     changes.lostWhy(),
                     changes.lost().size());
             lose(changes.lost());
@@ -249,9 +248,8 @@ final class Rebalances {
 
     void forbidInListener() {
         if (telling) {
-            throw new IllegalStateException(
-                    "inside a RebalanceListener a consumer can be neither polled nor closed, and its"
-                            + " subscription stays as it is: do that after poll has returned");
+            throw new IllegalStateException("a RebalanceListener must not poll the consumer, close it or change its"
+                    + " subscription: do that after poll has returned");
         }
     }
 
@@ -311,16 +309,17 @@ final class Rebalances {
         } catch (ExecutionException e) {
             warnOfCommit(e);
         } catch (TimeoutException e) {
-            log.warn("group {}: no answer within {} ms, records may be read twice", group.id(), patience.toMillis());
+            log.warn(
+                    "group {}: the coordinator did not respond within {} ms, so records may be read twice",
+                    group.id(),
+                    patience.toMillis());
         }
     }
 
     private @Nullable Void warnOfCommit(Throwable failure) {
         VarveException error = ClientContext.asVarveException(failure);
         log.warn(
-                "group {}: positions were not committed, records may be read twice: {}",
-                group.id(),
-                error.getMessage());
+                "group {}: the offset commit failed, so records may be read twice: {}", group.id(), error.getMessage());
         return null;
     }
 }

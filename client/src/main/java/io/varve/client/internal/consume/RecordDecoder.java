@@ -107,7 +107,7 @@ final class RecordDecoder<K, V> {
                     "SERIALIZATION",
                     "partition " + partition + ": the record at offset " + record.offset()
                             + " could not be deserialized: " + e,
-                    "seek behind it, or read it as bytes",
+                    "seek past the record, or read it with Serde.bytes()",
                     false,
                     Outcome.NOT_APPLIED,
                     detail(partition, record.offset()),
@@ -142,7 +142,7 @@ final class RecordDecoder<K, V> {
                 "CORRUPT_MESSAGE",
                 "partition " + cursor.partition + ": the batch at offset " + baseOffset + " is damaged: "
                         + e.getMessage(),
-                "seek behind it to go on",
+                "seek past the batch to continue",
                 false,
                 Outcome.NOT_APPLIED,
                 detail(cursor.partition, baseOffset),

@@ -56,7 +56,7 @@ final class SessionCall extends ClientCall.Listener<SessionResponse> {
     void cancel() {
         ClientCall<SessionRequest, SessionResponse> started = call;
         if (started != null) {
-            started.cancel("the session is over", null);
+            started.cancel("the consumer closed the session", null);
         }
     }
 

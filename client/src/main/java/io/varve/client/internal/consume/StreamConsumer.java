@@ -78,7 +78,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V> {
         inside(() -> {
             if (rebalances != null && rebalances.isSubscribed()) {
                 throw new IllegalStateException(
-                        "the consumer's group assigns its partitions: unsubscribe before assigning others");
+                        "the consumer is subscribed, so its group assigns the partitions: call unsubscribe before assign");
             }
             Set<TopicPartition> wanted = new LinkedHashSet<>(partitions);
             cursors.entrySet().removeIf(e -> {
@@ -158,8 +158,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V> {
 
     private Rebalances inGroup(String method) {
         if (rebalances == null) {
-            throw new IllegalStateException(
-                    method + " needs a group, which this consumer does not have: build it with group(...)");
+            throw new IllegalStateException(method + " requires a consumer group: build the consumer with group(...)");
         }
         return rebalances;
     }
@@ -248,7 +247,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V> {
                     throw new TimeoutException(Errors.local(
                             ErrorCode.DEADLINE_EXCEEDED,
                             "REQUEST_TIMED_OUT",
-                            "the position of " + partition + " was not found within "
+                            "the position of " + partition + " could not be determined within "
                                     + context.settings().requestTimeout().toMillis() + " ms",
                             ""));
                 }
@@ -375,8 +374,8 @@ public final class StreamConsumer<K, V> implements Consumer<K, V> {
     private PartitionCursor cursor(TopicPartition partition) {
         PartitionCursor cursor = cursors.get(partition);
         if (cursor == null) {
-            throw new IllegalStateException(
-                    "partition " + partition + " is not assigned to this consumer; assigned are " + cursors.keySet());
+            throw new IllegalStateException("partition " + partition
+                    + " is not assigned to this consumer; its assignment is " + cursors.keySet());
         }
         return cursor;
     }

@@ -197,9 +197,9 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
                         Errors.local(
                                 ErrorCode.DATA_LOSS,
                                 "CORRUPT_MESSAGE",
-                                "partition " + cursor.partition + ": damaged batches behind offset "
+                                "partition " + cursor.partition + ": received damaged batches after offset "
                                         + cursor.fetchOffset + ": " + e.getMessage(),
-                                "seek behind them to go on"),
+                                "seek past the batches to continue"),
                         true);
             }
         }
@@ -210,7 +210,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
             return;
         }
         long now = System.nanoTime();
-        log.debug("subscriptions at node {} are lost, reading goes on when it can: {}", stream.node, error.message());
+        log.debug("the stream from node {} failed, and the consumer will reconnect: {}", stream.node, error.message());
         counts.reconnects.increment();
         for (PartitionCursor cursor : stream.cursors()) {
             cursor.lost();
@@ -259,7 +259,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
             return;
         }
         log.warn(
-                "partition {}: reading goes on at {} instead of {}: {}",
+                "partition {}: the log was truncated, continuing at offset {} instead of {}: {}",
                 cursor.partition,
                 end,
                 cursor.position,
@@ -269,15 +269,15 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
 
     /** The topic was deleted, and another one has its name now: positions in the old one mean nothing in it. */
     private void replaced(PartitionCursor cursor) {
-        String what = "partition " + cursor.partition + ": the topic was deleted and created again, position "
-                + cursor.position + " is one of the old topic";
+        String what = "partition " + cursor.partition + ": the topic was deleted and recreated, and position "
+                + cursor.position + " belongs to the old topic";
         if (settings.outOfRange() == OutOfRange.FAIL) {
             cursor.fail(
-                    Errors.local(ErrorCode.NOT_FOUND, "UNKNOWN_TOPIC_ID", what, "seek to where to read the new one"),
+                    Errors.local(ErrorCode.NOT_FOUND, "UNKNOWN_TOPIC_ID", what, "seek to a position in the new topic"),
                     true);
             return;
         }
-        log.warn("{}: reading goes on at the beginning", what);
+        log.warn("{}: continuing at the beginning of the new topic", what);
         counts.buffered.add(-cursor.seek(Start.EARLIEST));
         wake();
     }
@@ -373,7 +373,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
         return new ErrorDetails(
                 ErrorCode.NOT_FOUND,
                 "UNKNOWN_TOPIC_OR_PARTITION",
-                "partition " + cursor.partition + " is not there: the topic has " + topic.getPartitionsCount()
+                "partition " + cursor.partition + " does not exist: the topic has " + topic.getPartitionsCount()
                         + " partitions",
                 "partitions are numbered from 0",
                 true,

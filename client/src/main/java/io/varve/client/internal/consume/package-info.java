@@ -1,7 +1,7 @@
 /**
- * The consumer: one Subscribe stream per node with byte credits per partition. Event loops only put what arrives into
- * an inbox; everything else, decoding included, happens on the thread that calls. May depend on everything of
- * {@code internal}.
+ * Implements the consumer, with one Subscribe stream per node and credit-based flow control per partition. Event loops
+ * only enqueue incoming messages; all other work, including decoding, runs on the thread that calls the consumer. It
+ * may depend on any {@code internal} package.
  */
 @NullMarked
 package io.varve.client.internal.consume;

@@ -368,8 +368,7 @@ public final class MemberCore {
         return new ErrorDetails(
                 ErrorCode.DEADLINE_EXCEEDED,
                 "REQUEST_TIMED_OUT",
-                "group " + settings.group() + ": a heartbeat was not answered for " + patienceNanos() / 1_000_000
-                        + " ms",
+                "group " + settings.group() + ": a heartbeat timed out after " + patienceNanos() / 1_000_000 + " ms",
                 "",
                 true,
                 Outcome.INDETERMINATE,
@@ -384,8 +383,8 @@ public final class MemberCore {
 
     private String overdue(long now) {
         return "group " + settings.group() + ": poll was not called for " + (now - polledAtNanos) / 1_000_000
-                + " ms, maxPollInterval is " + settings.maxPollIntervalNanos() / 1_000_000
-                + " ms, so this consumer left the group; poll more often, take fewer records at a time"
+                + " ms, but maxPollInterval is " + settings.maxPollIntervalNanos() / 1_000_000
+                + " ms, so this consumer left the group; poll more often, fetch fewer records per poll"
                 + " (maxPollRecords), or set a longer maxPollInterval";
     }
 

@@ -1,7 +1,8 @@
 /**
- * A member of a group as the group sees it: when it joins, what it says and when, which partitions it has. Pure: events
- * come in with their time, actions go out as values; no thread, clock, randomness or I/O. Depends on the public package,
- * on the messages of the API and on the JDK's collections only.
+ * The state machine of a consumer group member. It decides when to join, when to send heartbeats and what they contain,
+ * and tracks the member's partitions. It is deterministic: events carry their time, actions are returned as values, and
+ * it uses no threads, clocks, randomness or I/O. It depends only on the public package, the protobuf messages and the
+ * JDK's collections.
  */
 @NullMarked
 package io.varve.client.internal.group;

@@ -108,7 +108,7 @@ public final class ListenerInvoker<K, V> {
                 attempts++;
                 if (attempts <= retry.times() && !(e instanceof SerializationException)) {
                     retries.increment();
-                    log.debug("the record at {} is tried again: {}", place(), e.toString());
+                    log.debug("the record at {} will be retried: {}", place(), e.toString());
                     return pauses.nanos(attempts);
                 }
                 return giveUp(e);
@@ -127,22 +127,22 @@ public final class ListenerInvoker<K, V> {
                 return FINISHED;
             }
             if (letters == null) {
-                log.warn("the record at {} is skipped after {} attempts", place(), attempts, error);
+                log.warn("the record at {} was skipped after {} attempts", place(), attempts, error);
                 skipped.increment();
             } else {
                 try {
                     letters.store(record, attempts, error);
                 } catch (RuntimeException e) {
                     log.warn(
-                            "the record at {} failed, and cannot be stored in the dead-letter topic {} yet, which is tried"
-                                    + " on and on: {}",
+                            "the record at {} failed and could not be written to the dead-letter topic {};"
+                                    + " the subscription keeps retrying: {}",
                             place(),
                             retry.deadLetterTopic(),
                             e.getMessage());
                     return DEAD_LETTER_PAUSE_NANOS;
                 }
                 log.warn(
-                        "the record at {} went to the dead-letter topic {} after {} attempts: {}",
+                        "the record at {} was written to the dead-letter topic {} after {} attempts: {}",
                         place(),
                         retry.deadLetterTopic(),
                         attempts,
@@ -175,7 +175,7 @@ public final class ListenerInvoker<K, V> {
                         ErrorCode.INVALID_ARGUMENT,
                         "SERIALIZATION",
                         "the record at " + place() + " could not be deserialized: " + e,
-                        "read it as bytes"));
+                        "read it with Serde.bytes()"));
             }
         }
     }

@@ -102,7 +102,7 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
             Supplier<Producer<byte[], byte[]>> producers) {
         MembershipSettings member = settings.group();
         if (member == null) {
-            throw new IllegalArgumentException("a subscription needs a group");
+            throw new IllegalArgumentException("a subscription requires a consumer group");
         }
         this.context = context;
         this.group = member.id();
@@ -173,12 +173,12 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
                 lanes.add(lane(record), handler.work(record, of, deadLetters, this));
             }
         } catch (WakeupException e) {
-            log.trace("there is something else to do", e);
+            log.trace("the poll was woken up", e);
         } catch (VarveException e) {
             if (!e.isRetriable()) {
                 throw e;
             }
-            log.warn("group {}: reading stands still, and goes on when it can: {}", group, e.getMessage());
+            log.warn("group {}: the subscription is stalled and keeps retrying: {}", group, e.getMessage());
         }
     }
 
@@ -242,7 +242,7 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
     }
 
     private void warnOfCommit(Throwable e) {
-        log.warn("group {}: positions were not committed, records may be handled twice: {}", group, e.getMessage());
+        log.warn("group {}: the offset commit failed, so records may be processed twice: {}", group, e.getMessage());
     }
 
     private Map<TopicPartition, OffsetAndMetadata> moved(Collection<TopicPartition> partitions) {
@@ -280,8 +280,8 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
                 OffsetTracker of = progress.get(partition);
                 if (of != null && !of.awaitListeners(deadline)) {
                     log.warn(
-                            "group {}: partition {} goes away, and a listener has not finished with its records after {} ms:"
-                                    + " they are handled again",
+                            "group {}: partition {} was revoked, and the listener did not finish its records within {} ms,"
+                                    + " so they will be processed again",
                             group,
                             partition,
                             LISTENER_PATIENCE.toMillis());
@@ -318,7 +318,7 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
         try {
             consumer.close();
         } catch (RuntimeException e) {
-            log.warn("group {}: the consumer did not close in order", group, e);
+            log.warn("group {}: the consumer did not close cleanly", group, e);
         }
         workers.shutdownNow();
         if (deadLetters != null) {
@@ -329,7 +329,7 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
         if (why == null) {
             ended.complete(null);
         } else {
-            log.error("group {}: the subscription to {} has ended", group, topics, why);
+            log.error("group {}: the subscription to {} failed and has ended", group, topics, why);
             ended.completeExceptionally(why);
         }
     }
@@ -368,7 +368,7 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
     @Override
     public boolean drain(Duration timeout) {
         if (isInside()) {
-            throw new IllegalStateException("drain inside the listener would wait for itself: call it elsewhere");
+            throw new IllegalStateException("drain would deadlock inside the listener: call it from another thread");
         }
         CompletableFuture<Void> drained = new CompletableFuture<>();
         paused = true;

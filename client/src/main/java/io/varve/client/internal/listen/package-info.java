@@ -1,6 +1,6 @@
 /**
- * Subscriptions with a listener: one thread polls and commits, others call the listener. May depend on everything of
- * {@code internal}.
+ * Implements subscriptions. One thread polls and commits, and a pool of threads calls the listener. It may depend on
+ * any {@code internal} package.
  */
 @NullMarked
 package io.varve.client.internal.listen;

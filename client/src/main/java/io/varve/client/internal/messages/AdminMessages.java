@@ -3,7 +3,10 @@ package io.varve.client.internal.messages;
 
 import io.varve.client.VarveClient;
 
-/** The door to the messages behind a client's admin. <i>Thread-safe.</i> */
+/**
+ * Gives access to a client's admin operations in terms of protobuf messages, for the {@code varve} command. This is not
+ * public API. <i>Thread-safe.</i>
+ */
 public interface AdminMessages {
     static AdminMessages of(VarveClient client) {
         return (AdminMessages) client.admin();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the admin asks, with the messages of the API as they are. The public API has values of its own instead; the
- * {@code varve} command is let in here, because it prints the answers.
+ * Admin operations that accept and return protobuf messages. The public API wraps them in its own value types. The
+ * {@code varve} command uses them directly, because it prints the responses.
  */
 @NullMarked
 package io.varve.client.internal.messages;

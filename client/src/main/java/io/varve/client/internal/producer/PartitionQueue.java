@@ -153,7 +153,7 @@ final class PartitionQueue {
     void unadmit() {
         if (holdsEpoch()) {
             throw new IllegalStateException("partition " + topic + "-" + partition + ": " + inFlight
-                    + " batches under way or of unknown fate while sequences are taken back");
+                    + " batches are in flight or have an unknown outcome while sequence numbers are being reset");
         }
         for (Iterator<Batch> i = admitted.descendingIterator(); i.hasNext(); ) {
             Batch b = i.next();

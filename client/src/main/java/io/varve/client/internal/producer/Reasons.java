@@ -57,7 +57,8 @@ public final class Reasons {
         return new ErrorDetails(
                 ErrorCode.NOT_FOUND,
                 "UNKNOWN_TOPIC_OR_PARTITION",
-                "partition " + partition + " of topic " + topic + " is not there: it has " + count + " partitions",
+                "partition " + partition + " of topic " + topic + " does not exist: the topic has " + count
+                        + " partitions",
                 "partitions are numbered from 0",
                 true,
                 Outcome.NOT_APPLIED,
@@ -69,7 +70,7 @@ public final class Reasons {
         return new ErrorDetails(
                 ErrorCode.UNAVAILABLE,
                 "LEADER_NOT_AVAILABLE",
-                "partition " + topic + "-" + partition + " has no leader at the moment",
+                "partition " + topic + "-" + partition + " currently has no leader",
                 "",
                 true,
                 Outcome.NOT_APPLIED,

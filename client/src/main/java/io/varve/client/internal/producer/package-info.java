@@ -1,7 +1,8 @@
 /**
- * The producer's core: which batch goes where and when, under which sequence, and what becomes of it. Pure: events come
- * in with their time, effects go out through {@link io.varve.client.internal.producer.ProducerPort}; no thread, clock,
- * randomness or I/O. Depends on the public package and on the JDK's collections only.
+ * The producer's state machine. It decides when and where each batch is sent, assigns sequence numbers and determines
+ * each batch's result. It is deterministic: events carry their time, effects go through
+ * {@link io.varve.client.internal.producer.ProducerPort}, and it uses no threads, clocks, randomness or I/O. It depends
+ * only on the public package and the JDK's collections.
  */
 @NullMarked
 package io.varve.client.internal.producer;

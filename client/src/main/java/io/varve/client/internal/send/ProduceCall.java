@@ -72,7 +72,7 @@ final class ProduceCall extends ClientCall.Listener<ProduceResponse> {
     boolean send(Flight flight, ByteBuf bytes) {
         ClientCall<ProduceBatch, ProduceResponse> open = call;
         if (open == null) {
-            throw new IllegalStateException("a batch for node " + node + " before its stream is open");
+            throw new IllegalStateException("cannot send a batch to node " + node + " before its stream is open");
         }
         long number = ++lastNumber;
         if (acks != Acks.ACKS_NONE) {

@@ -121,7 +121,7 @@ final class RecordBatch {
             if (batch.isShared()) {
                 throw new IllegalStateException("partition " + topic + "-" + partition + ": a batch gets sequence "
                         + batch.sequence() + " of epoch " + batch.producerEpoch()
-                        + " while a connection may still read it under another one");
+                        + " while a connection may still read it with a different sequence");
             }
             BatchHeader.setProducer(b, 0, batch.producerId(), batch.producerEpoch(), batch.sequence());
         }
@@ -171,8 +171,8 @@ final class RecordBatch {
         return Exceptions.of(new ErrorDetails(
                 error.code(),
                 error.reason(),
-                "not stored, because another record of its batch was refused: " + error.getMessage(),
-                "send it again without that one, if it is not as bad itself",
+                "the record was not stored, because another record in its batch was rejected: " + error.getMessage(),
+                "send this record again without the rejected one, unless it has the same problem",
                 false,
                 error.outcome(),
                 error.metadata(),
@@ -190,7 +190,8 @@ final class RecordBatch {
         return new ErrorDetails(
                 error.code(),
                 error.reason(),
-                error.message() + "; the batch was refused for " + RecordLabel.of(bad, builder.count(), key(bad)),
+                error.message() + "; the batch was rejected because of "
+                        + RecordLabel.of(bad, builder.count(), key(bad)),
                 error.hint(),
                 error.retriable(),
                 error.outcome(),

@@ -36,8 +36,9 @@ final class Room {
         }
         if (bytes > budget.totalBytes()) {
             return exhausted(
-                    "a batch needs " + bytes + " bytes of buffer memory, the producer has " + budget.totalBytes(),
-                    "raise bufferMemory");
+                    "a batch needs " + bytes + " bytes of buffer memory, but the producer has only "
+                            + budget.totalBytes(),
+                    "increase bufferMemory");
         }
         boolean mayWait = patience.mayWait();
         if (mayWait ? budget.tryReserve(bytes) : budget.take(bytes)) {
@@ -48,8 +49,8 @@ final class Room {
             return exhausted(
                     taken(bytes),
                     patience.longest().isZero()
-                            ? "send more slowly, raise bufferMemory, or let sends wait with BufferFull.BLOCK"
-                            : "inside a callback a send does not wait: send elsewhere, or raise bufferMemory");
+                            ? "send more slowly, increase bufferMemory, or let sends block with BufferFull.BLOCK"
+                            : "a send does not block inside a callback: send from another thread, or increase bufferMemory");
         }
         return await(bytes);
     }
@@ -66,9 +67,9 @@ final class Room {
         return closed != null
                 ? Exceptions.of(closed)
                 : exhausted(
-                        taken(bytes) + ", and no room came within "
+                        taken(bytes) + ", and not enough became available within "
                                 + patience.longest().toMillis() + " ms",
-                        "send more slowly, or raise bufferMemory or maxBlock");
+                        "send more slowly, or increase bufferMemory or maxBlock");
     }
 
     /** Nothing is taken any more: sends that wait, or come later, fail with this. */
@@ -86,8 +87,8 @@ final class Room {
     }
 
     private String taken(long bytes) {
-        return "a batch needs " + bytes + " bytes of buffer memory, " + budget.usedBytes() + " of "
-                + budget.totalBytes() + " are taken";
+        return "a batch needs " + bytes + " bytes of buffer memory, but " + budget.usedBytes() + " of "
+                + budget.totalBytes() + " bytes are in use";
     }
 
     private VarveException exhausted(String message, String hint) {

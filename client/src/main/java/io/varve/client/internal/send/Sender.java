@@ -215,14 +215,14 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
      */
     private void breakDown(Throwable cause) {
         log.error(
-                "producer of client {} is broken, all its records fail",
+                "a producer of client {} hit a fatal error, and all its pending records fail",
                 context.settings().clientId(),
                 cause);
         ErrorDetails why = Defects.of(cause, "the producer", Outcome.NOT_APPLIED);
         try {
             shutDown(why);
         } catch (RuntimeException | Error e) {
-            log.error("its orderly end failed too", e);
+            log.error("the producer could not shut down cleanly after the fatal error", e);
         }
         room.close(why);
         topics.values().forEach(topic -> failUnrouted(topic, why));
@@ -287,7 +287,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
         if (result.hasError() && now - lastNoticeNanos >= Duration.ofSeconds(1).toNanos()) {
             lastNoticeNanos = now;
             log.warn(
-                    "node {} refused records sent with acks=0: {}",
+                    "node {} rejected records sent with acks=0: {}",
                     stream.node,
                     result.getError().getMessage());
         }
@@ -334,7 +334,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
         if (metadata == null) {
             topic.missingSinceNanos = 0;
             ErrorDetails error = failure == null
-                    ? Errors.network("no metadata", Outcome.NOT_APPLIED)
+                    ? Errors.network("the node sent no metadata", Outcome.NOT_APPLIED)
                     : ClientContext.asVarveException(failure).details();
             failUnrouted(topic, error.withOutcome(Outcome.NOT_APPLIED));
         } else if (metadata.hasError()) {
@@ -407,7 +407,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
     public boolean send(int node, Flight flight) {
         ProduceCall stream = streams.get(node);
         if (stream == null) {
-            throw new IllegalStateException("a batch for node " + node + ", to which there is no stream");
+            throw new IllegalStateException("cannot send a batch to node " + node + ": there is no stream to it");
         }
         RecordBatch batch = (RecordBatch) flight.batch().content();
         ByteBuf bytes = batch.bytes(flight.batch());
@@ -423,7 +423,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
     public void reset(int node) {
         ProduceCall stream = streams.get(node);
         if (stream != null) {
-            stream.cancel("no answer within "
+            stream.cancel("the node did not respond within "
                     + context.settings().requestTimeout().plus(ANSWER_GRACE).toMillis() + " ms");
         }
     }

@@ -268,7 +268,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
     private void forbidInCallback(String what) {
         if (callbacks.isCurrentThread()) {
             throw new IllegalStateException(
-                    what + " inside a send callback waits for callbacks, which wait for it: call it elsewhere");
+                    what + " would deadlock inside a send callback: call it from another thread");
         }
     }
 }

@@ -260,8 +260,8 @@ final class TopicBuffers {
                 ErrorCode.INVALID_ARGUMENT,
                 "MESSAGE_TOO_LARGE",
                 "a record of up to " + neededBytes + " bytes, " + RecordLabel.key(key) + ", is larger than the "
-                        + limitBytes + " bytes that topic " + topic + " takes in a batch",
-                "send less at once, or raise max.message.bytes of the topic",
+                        + limitBytes + " bytes that topic " + topic + " accepts in a batch",
+                "send smaller records, or increase the topic's max.message.bytes",
                 false,
                 Outcome.NOT_APPLIED,
                 Map.of("topic", topic, "limit", Integer.toString(limitBytes), "actual", Integer.toString(neededBytes)),
@@ -272,8 +272,8 @@ final class TopicBuffers {
         return new ErrorDetails(
                 ErrorCode.INVALID_ARGUMENT,
                 "INVALID_RECORD",
-                "topic " + topic + " is compacted, which keeps the last record of each key, and this record has no key",
-                "give it a key, or set cleanup.policy=delete",
+                "topic " + topic + " is compacted and keeps the last record of each key, but this record has no key",
+                "give the record a key, or set cleanup.policy=delete",
                 false,
                 Outcome.NOT_APPLIED,
                 Map.of("topic", topic),

@@ -20,7 +20,7 @@ final class Waiters {
                 callback.onCompletion(metadata, null);
             } catch (RuntimeException | Error e) {
                 // A stranger's code: its failure, of whatever kind, must not keep others from being told.
-                log.warn("the callback of a record stored in {} failed", metadata.topicPartition(), e);
+                log.warn("the send callback of a record stored in {} threw an exception", metadata.topicPartition(), e);
             }
         } else {
             future(waiter).complete(metadata);
@@ -32,7 +32,7 @@ final class Waiters {
             try {
                 callback.onCompletion(null, error);
             } catch (RuntimeException | Error e) {
-                log.warn("the callback of a record that failed with {} failed", error.reason(), e);
+                log.warn("the send callback of a record that failed with {} threw an exception", error.reason(), e);
             }
         } else {
             future(waiter).completeExceptionally(error);
