@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Event sourcing: what has happened is the truth, and balances are what a replay makes of it. So is what they were at any
- * earlier moment. Each run finds the events of the runs before.
+ * Event sourcing: the topic of events is the source of truth, and the account balances are computed by replaying it.
+ * Replaying up to an earlier offset yields the balances at that time. Each run also sees the events of earlier runs.
  */
 public class EventSourcing {
-    /** One partition, so that all events have one order. With more, those of each account have. */
+    /** One partition gives all events a total order. With more partitions, events are ordered per account. */
     static final TopicPartition LEDGER = TopicPartition.of("example-ledger", 0);
 
     public static void main(String[] args) {
@@ -26,14 +26,14 @@ public class EventSourcing {
         try (VarveClient client = VarveClient.builder().bootstrap(bootstrap).build();
                 Producer<String, String> producer =
                         client.producer(Serde.string(), Serde.string()).build()) {
-            // Kept for ever. That it is there already is in the result, and no exception.
+            // Retain events forever. If the topic exists, createTopics reports that in its result and does not throw.
             client.admin()
                     .createTopics(List.of(NewTopic.of(LEDGER.topic(), 1).config("retention.ms", -1)))
                     .join();
             append(producer, "ann", "deposited 100");
             append(producer, "bob", "deposited 40");
             long mistake = append(producer, "ann", "withdrew 70");
-            long last = append(producer, "ann", "deposited 63"); // she wanted 7: nothing is changed, only added
+            long last = append(producer, "ann", "deposited 63"); // Ann meant to withdraw 7; a new event corrects it
 
             System.out.println("before the mistake: " + replay(client, mistake));
             System.out.println("after it: " + replay(client, mistake + 1));
@@ -41,7 +41,7 @@ public class EventSourcing {
         }
     }
 
-    /** Returns its offset when it is on the disks. */
+    /** Appends an event and returns its offset once the event is committed. */
     static long append(Producer<String, String> producer, String account, String event) {
         long offset = producer.sendSync(ProducerRecord.of(LEDGER.topic(), account, event))
                 .offset();
@@ -49,7 +49,7 @@ public class EventSourcing {
         return offset;
     }
 
-    /** The balances after all events before an offset. */
+    /** Computes the balances from all events before an offset. */
     static Map<String, Long> replay(VarveClient client, long endOffset) {
         Map<String, Long> balances = new TreeMap<>();
         try (Consumer<String, String> consumer = client.consumer(Serde.string(), Serde.string())

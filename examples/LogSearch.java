@@ -24,12 +24,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Log aggregation: the lines of files on many machines go into one topic, where anybody searches them.
+ * Log aggregation: the lines of log files on many machines are sent to one topic, where they can be searched.
  *
  * <pre>
- * examples/run LogSearch                 ships two files that it writes itself, and searches for "error"
- * examples/run LogSearch tail FILE...    ships their lines, and those to come, until Ctrl-C
- * examples/run LogSearch find TEXT       prints the lines that were shipped in the last hour and have it
+ * examples/run LogSearch                 ships two sample files and searches for "error"
+ * examples/run LogSearch tail FILE...    ships the files' lines and follows the files until Ctrl-C
+ * examples/run LogSearch find TEXT       prints the lines of the last hour that contain TEXT
  * </pre>
  */
 public class LogSearch {
@@ -41,7 +41,7 @@ public class LogSearch {
         try (VarveClient client = VarveClient.builder().bootstrap(bootstrap).build();
                 Producer<String, byte[]> producer =
                         client.producer(Serde.string(), Serde.bytes()).build()) {
-            // That it is there already is in the result, and no exception.
+            // If the topic exists, createTopics reports that in its result and does not throw.
             client.admin()
                     .createTopics(List.of(NewTopic.of(TOPIC, 3).config("retention.ms", 86_400_000)))
                     .join();
@@ -78,10 +78,13 @@ public class LogSearch {
         }
     }
 
-    /** Sends whole lines from a position on, and returns the next. The file is the key, so its lines keep their order. */
+    /**
+     * Sends the complete lines from a file position onwards, and returns the next position. The file name is the key,
+     * so the lines of a file keep their order.
+     */
     static long ship(Producer<String, byte[]> producer, Path file, long position) throws IOException {
         try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
-            long from = in.length() < position ? 0 : position; // shorter than it was: rotated
+            long from = in.length() < position ? 0 : position; // a file that shrank was rotated
             byte[] piece = new byte[PIECE_BYTES];
             in.seek(from);
             int length = in.read(piece);
@@ -102,7 +105,7 @@ public class LogSearch {
         }
     }
 
-    /** Reads from a time to where the topic ends now: no group is needed for that. */
+    /** Searches the records from a timestamp to the current end of the topic. This needs no consumer group. */
     static void find(VarveClient client, List<TopicPartition> partitions, String text, Instant since) {
         try (Consumer<String, byte[]> consumer = client.consumer(Serde.string(), Serde.bytes())
                 .startFrom(Start.at(since))

@@ -24,11 +24,11 @@ import org.apache.kafka.streams.kstream.TimeWindows;
 // needs: org.apache.kafka:kafka-streams:4.3.1
 
 /**
- * Metrics with windows, by Kafka Streams as it is: the slowest request of each service in each minute, told once when the
- * minute is over. Streams keeps its state in topics of Varve's. Nothing here knows that it is not Kafka.
+ * Windowed aggregation with unmodified Kafka Streams: prints the latency of each service's slowest request per minute,
+ * once the window has closed. Streams stores its state in Varve topics. The code contains nothing specific to Varve.
  */
 public class MetricWindows {
-    /** Of this run alone: the same minutes would be closed already for the next. */
+    /** The name is unique to this run, because a second run would find the same windows already closed. */
     static final String NAME = "example-latencies-" + System.currentTimeMillis();
 
     static final Instant BEGIN = Instant.now().truncatedTo(ChronoUnit.MINUTES).minus(Duration.ofMinutes(3));
@@ -39,14 +39,14 @@ public class MetricWindows {
             new Request(5, "cart", 40),
             new Request(20, "search", 120),
             new Request(65, "cart", 35),
-            new Request(58, "cart", 900), // late, but within the grace: it counts for its own minute
+            new Request(58, "cart", 900), // late, but within the grace period of its window
             new Request(90, "search", 80),
             new Request(100, "search", 95),
-            new Request(150, "cart", 30)); // time goes on with the records: this one closes the second minute
+            new Request(150, "cart", 30)); // advances stream time, which closes the second window
 
     public static void main(String[] args) throws Exception {
         String bootstrap = System.getenv().getOrDefault("KAFKA_BOOTSTRAP", "localhost:9092");
-        CountDownLatch told = new CountDownLatch(4);
+        CountDownLatch emitted = new CountDownLatch(4);
         StreamsBuilder topology = new StreamsBuilder();
         topology.stream(NAME, Consumed.with(Serdes.String(), Serdes.Long()))
                 .groupByKey()
@@ -57,7 +57,7 @@ public class MetricWindows {
                 .foreach((minute, millis) -> {
                     System.out.println(
                             minute.window().startTime() + " " + minute.key() + ": at most " + millis + " ms");
-                    told.countDown();
+                    emitted.countDown();
                 });
 
         Properties cluster = new Properties();
@@ -75,8 +75,8 @@ public class MetricWindows {
             KafkaStreams streams = new KafkaStreams(topology.build(), cluster);
             try (streams) {
                 streams.start();
-                if (!told.await(2, TimeUnit.MINUTES)) {
-                    throw new IllegalStateException("Streams is " + streams.state() + " and has not told all minutes");
+                if (!emitted.await(2, TimeUnit.MINUTES)) {
+                    throw new IllegalStateException("Streams is " + streams.state() + " and has not emitted all windows");
                 }
             }
             streams.cleanUp();

@@ -11,9 +11,9 @@ import org.apache.kafka.connect.cli.ConnectStandalone;
 // needs: org.apache.kafka:connect-runtime:4.3.1 org.apache.kafka:connect-file:4.3.1
 
 /**
- * A pipeline between two systems, by Kafka Connect as it is: a shop writes its orders to a file, and a warehouse wants them
- * in another, as JSON that says where they are from. It is all settings; a connector for a database takes the place of
- * either end. Nothing here knows that it is not Kafka.
+ * A data pipeline with unmodified Kafka Connect: a shop writes orders to a file, and a warehouse receives them in
+ * another file, as JSON with a field that names their origin. The pipeline consists only of configuration, and a
+ * database connector can replace either end. The code contains nothing specific to Varve.
  */
 public class Pipeline {
     static final Map<String, String> SETTINGS = Map.of(
@@ -56,7 +56,7 @@ public class Pipeline {
         orders.forEach(order -> System.out.println("the shop wrote: " + order));
         Path warehouse = Files.createFile(directory.resolve("warehouse.jsonl"));
 
-        // What Kafka's connect-standalone.sh does with these three files.
+        // Start Connect with the three files, as Kafka's connect-standalone.sh does.
         List<String> files = new ArrayList<>();
         for (String name : List.of("worker", "source", "sink")) {
             String text = SETTINGS.get(name).replace("CLUSTER", bootstrap).replace("DIRECTORY", directory.toString());
@@ -72,6 +72,6 @@ public class Pipeline {
         }
         List<String> arrived = Files.readAllLines(warehouse);
         arrived.forEach(line -> System.out.println("the warehouse got: " + line));
-        System.exit(arrived.size() < orders.size() ? 1 : 0); // Connect commits how far it is, and stops
+        System.exit(arrived.size() < orders.size() ? 1 : 0); // Connect commits its offsets and stops
     }
 }

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Publish and subscribe: billing and shipping are two groups, so each of them sees every sale. A group keeps its own place:
- * one that was away goes on where it was, and one that is new begins with the first sale there is.
+ * Publish-subscribe: billing and shipping are separate consumer groups, so each receives every sale. Each group has its
+ * own committed offsets. A group that restarts resumes from them, and a new group starts at the oldest sale.
  */
 public class PublishSubscribe {
     static final String TOPIC = "example-sales";
@@ -39,7 +39,7 @@ public class PublishSubscribe {
         }
     }
 
-    /** The client polls, calls the listener for each record, and commits what is done. */
+    /** Starts a subscription, which polls, calls the listener for each record and commits the processed records. */
     static Subscription listen(VarveClient client, String group, String does, CountDownLatch done) {
         return client.consumer(Serde.string(), Serde.string())
                 .group(group)

@@ -20,8 +20,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * A work queue: mails are sent four at a time, one that fails is tried again after growing pauses, and one that never
- * succeeds goes to a topic of dead letters, with the reason. More processes of the same group would share the work.
+ * A work queue: four threads send emails. A failed job is retried with exponential backoff, and a job that keeps
+ * failing is written to a dead-letter topic together with the error. More processes in the same consumer group would
+ * share the jobs.
  */
 public class WorkQueue {
     static final String JOBS = "example-mails";
@@ -35,7 +36,7 @@ public class WorkQueue {
         try (VarveClient client = VarveClient.builder().bootstrap(bootstrap).build();
                 Producer<String, String> producer =
                         client.producer(Serde.string(), Serde.string()).build()) {
-            // That they are there already is in the result, and no exception.
+            // If a topic exists, createTopics reports that in its result and does not throw.
             client.admin()
                     .createTopics(List.of(NewTopic.of(JOBS, 3), NewTopic.of(DEAD, 1)))
                     .join();
@@ -54,18 +55,18 @@ public class WorkQueue {
                             .startFrom(Start.EARLIEST)
                             .listen(DEAD, WorkQueue::report)) {
                 SETTLED.await();
-                // Finishes what is under way, and commits: the next run does not send these again.
+                // Finish the jobs in flight and commit, so that the next run does not repeat them.
                 mailers.drain(Duration.ofSeconds(30));
                 postmaster.drain(Duration.ofSeconds(30));
             }
         }
     }
 
-    /** A job is done when this returns. It may come again after a crash: at least once. */
+    /** Processes a job. Delivery is at least once, so a job may be repeated after a crash. */
     static void mail(ConsumerRecord<String, String> job) {
         int attempt = ATTEMPTS.merge(job.key(), 1, Integer::sum);
         if (!job.key().contains("@")) {
-            throw new IllegalArgumentException("that is no address");
+            throw new IllegalArgumentException("invalid email address");
         }
         if (job.key().startsWith("busy") && attempt < 3) {
             throw new IllegalStateException("the mailbox is busy");

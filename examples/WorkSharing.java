@@ -15,8 +15,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /**
- * Point to point: Ann, Bob and Eve are one group, which shares the orders: each order goes to one of them. Whoever comes
- * first has all partitions of the topic, and hands some over when the others join. They could as well be three processes.
+ * Point-to-point messaging: Ann, Bob and Eve are members of one consumer group, so each order goes to one of them. The
+ * first member is assigned all partitions, and the group rebalances as the others join. The members could also be three
+ * separate processes.
  */
 public class WorkSharing {
     static final String TOPIC = "example-orders";
@@ -37,7 +38,7 @@ public class WorkSharing {
                     .map(name -> new Thread(() -> work(client, name)))
                     .toList();
             members.forEach(Thread::start);
-            for (int order = 1; order <= 20 || AT_WORK.size() < 3; order++) { // more if somebody has had none yet
+            for (int order = 1; order <= 20 || AT_WORK.size() < 3; order++) { // until every member has had an order
                 OPEN_ORDERS.incrementAndGet();
                 producer.sendSync(ProducerRecord.of(TOPIC, "order " + order, "a jar of honey"));
                 Thread.sleep(50);
@@ -61,7 +62,7 @@ public class WorkSharing {
                     AT_WORK.add(name);
                     OPEN_ORDERS.decrementAndGet();
                 }
-                consumer.commit(); // done: should this member die now, nobody packs these again
+                consumer.commit(); // after the commit, a crash does not redeliver these orders
             }
         }
     }
