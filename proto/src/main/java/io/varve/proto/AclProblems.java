@@ -99,7 +99,8 @@ public final class AclProblems {
                 unless(
                         isPrefix ? AclWords.CLUSTER.startsWith(name) : AclWords.CLUSTER.equals(name),
                         "the cluster's name in ACLs is always " + AclWords.CLUSTER);
-            default -> unless(isPrefix || !name.isBlank(), "a " + AclWords.of(resource) + " has no blank name");
+            default ->
+                unless(isPrefix || !name.isBlank(), "the name of a " + AclWords.of(resource) + " cannot be blank");
         };
     }
 

@@ -34,14 +34,15 @@ public final class UserPath {
         Matcher quoted = QUOTED.matcher(text.strip());
         String bare = quoted.matches() ? quoted.group(2) : text.strip();
         if (bare.isEmpty()) {
-            throw new IllegalArgumentException("is empty; the working directory is written .");
+            throw new IllegalArgumentException("is empty; write . for the working directory");
         }
         if (URL.matcher(bare).matches()) {
-            throw new IllegalArgumentException("is the address '" + bare + "', and no path");
+            throw new IllegalArgumentException("is the URL '" + bare + "', but must be a file system path");
         }
         if (bare.startsWith("~") && !bare.equals("~") && !bare.startsWith("~/")) {
-            throw new IllegalArgumentException("is '" + bare + "', and only a shell knows the home of another user;"
-                    + " a name that begins with ~ is written ./~");
+            throw new IllegalArgumentException(
+                    "is '" + bare + "', but only a shell can expand another user's home directory;"
+                            + " write ./~ for a name that begins with ~");
         }
         String written = bare.startsWith("~") ? "$HOME" + bare.substring(1) : bare;
         return Path.of(VARIABLE.matcher(written).replaceAll(variable -> {

@@ -76,7 +76,7 @@ public final class Uuids {
 
     private static IllegalArgumentException notAnId(String text) {
         return new IllegalArgumentException(
-                "'" + text + "' is not an id: " + TEXT_LENGTH + " characters of URL-safe base64 are");
+                "'" + text + "' is not an id: an id has " + TEXT_LENGTH + " characters of URL-safe base64");
     }
 
     private static byte[] array(UUID id) {

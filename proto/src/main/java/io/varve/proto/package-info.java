@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Small companions of the generated classes: the error mapping and the two spellings of an id; and how the command line and
- * the node read what people write. Depends on the generated packages, protobuf and grpc-api only; everything that sees the
- * protocol may use it.
+ * Utilities that accompany the generated protocol classes: the mapping of error reasons, the binary and text forms of ids,
+ * and the parsers for sizes, durations, paths and principals that the CLI and the node share. This package depends only on
+ * the generated classes, protobuf and gRPC, so every module that uses the protocol may use it.
  */
 @NullMarked
 package io.varve.proto;

@@ -41,10 +41,10 @@ class UserPathTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             $DATA/varve         | is '$DATA/varve', but the variable DATA is not set
             /srv/${CLUSTER}/1   | is '/srv/${CLUSTER}/1', but the variable CLUSTER is not set
-            ~bert/varve         | only a shell knows the home of another user
-            file:///var/varve   | is the address 'file:///var/varve', and no path
-            ""                  | is empty; the working directory is written .
-            ``                  | is empty; the working directory is written .
+            ~bert/varve         | only a shell can expand another user's home directory
+            file:///var/varve   | is the URL 'file:///var/varve', but must be a file system path
+            ""                  | is empty; write . for the working directory
+            ``                  | is empty; write . for the working directory
             """)
     void shouldRefuseWhatWouldBecomeADirectoryThatNobodyMeans(String text, String sentence) {
         assertThatThrownBy(() -> UserPath.of(text, ENVIRONMENT))
