@@ -33,11 +33,15 @@ public final class GroupCoordinator implements AutoCloseable {
     /** The topic that keeps them. */
     public static final String TOPIC = "__consumer_offsets";
 
-    /** A member's stream, from the side of the node that has it. *Thread-safe.* */
+    /**
+     * The coordinator's side of a member's heartbeat stream. Methods enqueue their work and do not block. Responses and the end of the session arrive
+     * through the callbacks that were passed to {@link #open}. *Thread-safe.*
+     */
     public interface Session {
+        /** Submits the member's next heartbeat, which must name the same group and member as the first. */
         void heartbeat(HeartbeatRequest request);
 
-        /** The stream is gone; the member may open another one. */
+        /** Reports that the stream has ended. The member stays in the group until its session times out, and may open another stream. */
         void close();
     }
 
@@ -68,7 +72,7 @@ public final class GroupCoordinator implements AutoCloseable {
 
     // ---- members
 
-    /** @param onHeartbeat and {@code onEnd}: called on the groups' own loop */
+    /** Opens a member's session with its first heartbeat. Both callbacks run on the coordinator's loop and must not block. */
     public Session open(
             GroupClient caller,
             HeartbeatRequest first,

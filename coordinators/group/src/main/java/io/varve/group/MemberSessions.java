@@ -81,7 +81,7 @@ final class MemberSessions {
             before.ended = true;
             before.listener.onEnd(ErrorReasons.error(
                     ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
-                    "group " + session.group + ": the member has a newer stream"));
+                    "group " + session.group + ": the member has opened a newer stream"));
         }
         if (first.getMemberEpoch() > 0) {
             gone.remove(new Instance(session.group, session.instance), session.member); // Only the stream had failed.
@@ -96,12 +96,15 @@ final class MemberSessions {
             return;
         }
         if (!request.getGroup().equals(session.group) || !request.getMemberId().equals(session.member)) {
-            end(session, refused("group " + session.group + ": a stream has one group and one member"));
+            end(
+                    session,
+                    refused("group " + session.group
+                            + ": all heartbeats of a stream must name the same group and member"));
         } else if (session.asked.size() >= MemberSession.UNANSWERED_MAX) {
             end(
                     session,
                     refused("group " + session.group + ": " + session.asked.size()
-                            + " heartbeats without an answer, the most is " + MemberSession.UNANSWERED_MAX));
+                            + " heartbeats are unanswered, and the limit is " + MemberSession.UNANSWERED_MAX));
         } else {
             session.asked.add(request);
             sendNext(session);

@@ -247,7 +247,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
                 try {
                     open.close();
                 } catch (Exception e) {
-                    LOG.warn("{}: could not close the reader that loaded it", name, e);
+                    LOG.warn("{}: could not close the log reader after loading", name, e);
                 }
             }
         }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The listener for programs that speak Kafka's protocol, over the same partitions and groups as every other. */
+/** The listener for the Kafka protocol. It serves the same partitions and consumer groups as the gRPC listener. */
 @NullMarked
 package io.varve.kafka;
 

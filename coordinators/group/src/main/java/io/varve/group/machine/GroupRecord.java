@@ -14,30 +14,30 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 import org.jspecify.annotations.Nullable;
 
-/** What a record of the internal topic says, for those who only look on: where groups are, and who has which partitions. *Immutable.* */
+/** A decoded record of {@code __consumer_offsets}, for observers of the topic: a committed offset or a member's assignment. *Immutable.* */
 public sealed interface GroupRecord {
     String group();
 
-    /** Where a group goes on reading. */
+    /** A group's committed offset for one partition. {@code stored} is null for a tombstone. */
     record Position(
             String group,
             String topic,
             int partition,
             @Nullable Stored stored) implements GroupRecord {}
 
-    /** What a position holds; without one it was forgotten. */
+    /** The value of a committed offset. */
     record Stored(UUID topicId, long offset, String metadata) {}
 
     /**
-     * What a member reads.
+     * A member's current assignment.
      *
-     * @param epoch -1 when it is no member any more
-     * @param leaving what it still has to give up
+     * @param epoch the member epoch; -1 if the member has left the group
+     * @param leaving the partitions that the member still has to revoke
      */
     record Member(String group, String member, int epoch, Set<Part> assigned, Set<Part> leaving)
             implements GroupRecord {}
 
-    /** A partition of a topic that groups read. */
+    /** A partition that a group consumes. */
     record Part(UUID topicId, int partition) implements Comparable<Part> {
         @Override
         public int compareTo(Part other) {
@@ -46,7 +46,7 @@ public sealed interface GroupRecord {
         }
     }
 
-    /** Null for a record about something else. */
+    /** Decodes a record, or returns null if it is of another type. The buffers stay with the caller, and their positions do not change. */
     static @Nullable GroupRecord of(ByteBuffer key, @Nullable ByteBuffer value) {
         CoordinatorRecord record = KafkaEntry.SERDE.deserialize(key.slice(), value == null ? null : value.slice());
         ApiMessage said = record.value() == null ? null : record.value().message();

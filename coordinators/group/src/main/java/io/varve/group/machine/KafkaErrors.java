@@ -35,7 +35,7 @@ final class KafkaErrors {
         if (error == Errors.GROUP_ID_NOT_FOUND && detail.contains(" is not a ")) {
             return told(
                     ErrorReason.ERROR_REASON_INCONSISTENT_GROUP_PROTOCOL,
-                    of + "it is of another kind, whose members do not mix with these",
+                    of + "the group uses another protocol, which this member cannot join",
                     "choose another group id",
                     group);
         }
@@ -44,38 +44,43 @@ final class KafkaErrors {
             case UNKNOWN_MEMBER_ID ->
                 told(
                         reason,
-                        of + "it has no such member; a session ran out, or the member was removed",
+                        of + "the member is unknown, because its session expired or it was removed",
                         "join again under a new member id",
                         group);
             case FENCED_MEMBER_EPOCH ->
                 told(
                         reason,
-                        of + "the member was shut out, its partitions may have another one by now",
-                        "join again; what was not committed will be read once more",
+                        of + "the member was fenced, and its partitions may now be assigned to another member",
+                        "join again; records after the committed offsets will be delivered again",
                         group);
             case FENCED_INSTANCE_ID ->
                 told(
                         reason,
-                        of + "another process took the place of this static member",
-                        "give every process an instance id of its own",
+                        of + "another process with the same instance id has replaced this static member",
+                        "give every process its own instance id",
                         group);
             case UNRELEASED_INSTANCE_ID ->
                 told(
                         reason,
-                        of + "a static member of this instance id is there already",
-                        "give every process an instance id of its own, or wait until the other one has left",
+                        of + "a static member with this instance id is already in the group",
+                        "give every process its own instance id, or wait until the other member has left",
                         group);
-            case GROUP_ID_NOT_FOUND -> told(reason, "there is no group " + group, "see: varve group list", group);
+            case GROUP_ID_NOT_FOUND ->
+                told(reason, "there is no group " + group, "list the groups with varve group list", group);
             case NON_EMPTY_GROUP ->
                 told(
                         reason,
-                        of + "it has members",
-                        "stop them first, or remove them: varve group remove-member",
+                        of + "the group still has members",
+                        "stop the consumers first, or remove them with varve group remove-member",
                         group);
             case GROUP_SUBSCRIBED_TO_TOPIC ->
-                told(reason, of + "its members read this topic", "stop them first", group);
+                told(
+                        reason,
+                        of + "members of the group are subscribed to this topic",
+                        "stop the consumers first",
+                        group);
             case INVALID_REGULAR_EXPRESSION ->
-                told(reason, of + detail, "the syntax is RE2's: without look-around and back references", group);
+                told(reason, of + detail, "use RE2 syntax, which has no look-around and no backreferences", group);
             default -> told(reason, of + detail, "", group);
         };
     }

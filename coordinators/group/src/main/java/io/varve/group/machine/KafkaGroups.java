@@ -102,7 +102,7 @@ public final class KafkaGroups implements StateMachine {
             record = KafkaEntry.SERDE.deserialize(key.slice(), value == null ? null : value.slice());
         } catch (Deserializer.UnknownRecordTypeException e) {
             LOG.warn(
-                    "{}: the record at offset {} is of a newer release and is left out: {}",
+                    "{}: skipping the record at offset {}, which a newer release wrote: {}",
                     name,
                     offset,
                     e.getMessage());
@@ -212,7 +212,7 @@ public final class KafkaGroups implements StateMachine {
                     caller, patterns.narrowed(request, caller.caller().mayRead(), topics.view()));
         } catch (NoSuchElementException e) {
             throw Errors.COORDINATOR_LOAD_IN_PROGRESS.exception(
-                    "members of the classic protocol are just forming this group");
+                    "members that use the classic protocol are still forming this group");
         }
     }
 
@@ -280,7 +280,7 @@ public final class KafkaGroups implements StateMachine {
                 throw new CoordinatorException(
                         ErrorReason.ERROR_REASON_COORDINATOR_LOAD_IN_PROGRESS,
                         "group " + group + ": topic " + one.getTopic()
-                                + " was deleted, and its positions are about to be");
+                                + " was deleted, and its committed offsets are about to be deleted too");
             }
         }
         return all;

@@ -34,10 +34,10 @@ final class MemberMessages {
 
     static void checkGroup(String group) {
         if (group.isBlank()) {
-            throw badGroup("a group's id must not be empty");
+            throw badGroup("a group id must not be empty");
         }
         if (group.length() > GROUP_ID_MAX) {
-            throw badGroup("a group id of " + group.length() + " characters, the most is " + GROUP_ID_MAX);
+            throw badGroup("the group id has " + group.length() + " characters, and the limit is " + GROUP_ID_MAX);
         }
     }
 
@@ -71,17 +71,18 @@ final class MemberMessages {
     private static void check(HeartbeatRequest in) {
         String member = "group " + in.getGroup() + ": ";
         if (in.getMemberId().isEmpty()) {
-            throw refused(member + "member_id is missing; the client chooses one, such as a random UUID");
+            throw refused(member + "member_id is missing; the client must choose one, such as a random UUID");
         }
         if (in.getMemberEpoch() < -2
                 || (in.getMemberEpoch() == -2 && in.getInstanceId().isEmpty())) {
             throw refused(member + "member_epoch " + in.getMemberEpoch()
-                    + " is none of 0 to join, -1 to leave, -2 for a static member that comes back");
+                    + " is invalid: use 0 to join, -1 to leave, or -2 for a static member that will return");
         }
         if (!in.getAssignor().isEmpty() && !ASSIGNORS.contains(in.getAssignor())) {
             throw new CoordinatorException(
                     ErrorReason.ERROR_REASON_UNSUPPORTED_ASSIGNOR,
-                    member + "there is no assignor " + in.getAssignor() + ", only " + String.join(" and ", ASSIGNORS));
+                    member + "the assignor " + in.getAssignor() + " is unknown; the supported assignors are "
+                            + String.join(" and ", ASSIGNORS));
         }
         if (in.getMemberEpoch() != 0) {
             return;
@@ -94,7 +95,7 @@ final class MemberMessages {
             throw refused(member + "a member that joins needs a subscription");
         }
         if (in.getOwned().getTopicsCount() > 0) {
-            throw refused(member + "a member that joins owns nothing yet, `owned` must be empty");
+            throw refused(member + "a member that joins owns no partitions yet, so `owned` must be empty");
         }
     }
 
@@ -110,7 +111,8 @@ final class MemberMessages {
         List<ConsumerGroupHeartbeatRequestData.TopicPartitions> out = new ArrayList<>(in.getTopicsCount());
         for (TopicPartitions topic : in.getTopicsList()) {
             if (!Uuids.isUuid(topic.getTopicId())) {
-                throw refused("a topic_id of " + topic.getTopicId().size() + " bytes, it has " + Uuids.SIZE_BYTES);
+                throw refused(
+                        "topic_id has " + topic.getTopicId().size() + " bytes, but must have " + Uuids.SIZE_BYTES);
             }
             out.add(new ConsumerGroupHeartbeatRequestData.TopicPartitions()
                     .setTopicId(KafkaTopics.id(Uuids.fromBytes(topic.getTopicId())))

@@ -44,7 +44,7 @@ final class OffsetMessages {
                 && !offset.getTopicId().equals(Uuids.toBytes(topic.id()))) {
             return ErrorReasons.error(
                     ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_ID,
-                    of + ": the topic that was read is gone, and another one has its name");
+                    of + ": the topic that was consumed has been deleted, and a new topic has its name");
         }
         return offset.getOffset() < 0
                 ? ErrorReasons.error(

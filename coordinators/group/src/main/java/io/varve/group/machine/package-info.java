@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Kafka's group state machine, and all that Varve sees of it: requests and answers are turned into each other here, and nowhere else. An internal API of
- * Kafka's, so a new version of it is looked at line by line.
+ * The adapter for Kafka's group state machine. Only this package converts between Varve's messages and the state machine's. The state machine is an
+ * internal API of Kafka, so review this package line by line when you upgrade it.
  */
 @NullMarked
 package io.varve.group.machine;

@@ -88,7 +88,7 @@ public final class ShardCore<M extends StateMachine> {
 
     /** Starts a leadership by loading all records below the log end offset, which are committed or will be (P17). */
     public void lead(int newEpoch, long endOffset) {
-        unload(notCoordinator("this node is reloading it"));
+        unload(notCoordinator("this node is reloading the partition"));
         epoch = newEpoch;
         role = Role.LOADING;
         machine = machines.apply(timers);
@@ -263,7 +263,7 @@ public final class ShardCore<M extends StateMachine> {
         port.failed("an operation on " + name, thrown);
         return ErrorReasons.error(
                 ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR,
-                name + ": the operation failed; the node's log says why");
+                name + ": the operation failed; see the node's log for the cause");
     }
 
     /** Runs the operations of all timers that are due. */
@@ -313,7 +313,7 @@ public final class ShardCore<M extends StateMachine> {
                         ? null
                         : ErrorReasons.error(
                                 ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
-                                name + ": " + waiting + " operations wait for its log, and the limit is "
+                                name + ": " + waiting + " operations are waiting for the log, and the limit is "
                                         + WAITING_MAX);
         };
     }
@@ -340,7 +340,7 @@ public final class ShardCore<M extends StateMachine> {
             if ((step.atomic() ? size : upperBound) > maxBatchBytes - BatchHeader.SIZE_BYTES) {
                 done.accept(ErrorReasons.error(
                         ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
-                        name + ": a change of " + size + " bytes, the limit is " + maxBatchBytes));
+                        name + ": the change has " + size + " bytes, and the limit is " + maxBatchBytes));
                 return;
             }
         }
@@ -353,7 +353,7 @@ public final class ShardCore<M extends StateMachine> {
         } catch (RuntimeException e) { // The step may be partly applied.
             port.failed("a change of " + name, e);
             lost(epoch, "a change could not be applied");
-            done.accept(notCoordinator("a change could not be applied; the node's log says why"));
+            done.accept(notCoordinator("a change could not be applied; see the node's log for the cause"));
             return;
         }
         send();
@@ -435,9 +435,10 @@ public final class ShardCore<M extends StateMachine> {
     }
 
     private void fail(String doing, Throwable cause) {
-        unload(notCoordinator("it cannot be read"));
+        unload(notCoordinator("the partition cannot be read"));
         role = Role.BROKEN;
-        broken = doing + " failed: " + cause.getMessage() + "; it is available again when another node leads it";
+        broken = doing + " failed: " + cause.getMessage()
+                + "; the partition is available again when another node leads it";
         port.failed(doing, cause);
     }
 

@@ -90,7 +90,7 @@ public final class CallInterceptor implements ServerInterceptor {
             ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         Scope scope = scopeOf(call.getMethodDescriptor().getFullMethodName());
         if (scope == null) {
-            call.close(Status.UNIMPLEMENTED.withDescription("no method of this name"), new Metadata());
+            call.close(Status.UNIMPLEMENTED.withDescription("there is no method with this name"), new Metadata());
             return new Listener<>() {};
         }
         InetAddress from = address(call);

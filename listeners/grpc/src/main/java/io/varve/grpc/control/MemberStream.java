@@ -58,7 +58,7 @@ final class MemberStream implements StreamObserver<SessionRequest> {
 
     /** May be called on any thread. */
     void shutDown() {
-        fail(ErrorReasons.error(ErrorReason.ERROR_REASON_NETWORK_EXCEPTION, "the node shuts down"));
+        fail(ErrorReasons.error(ErrorReason.ERROR_REASON_NETWORK_EXCEPTION, "the node is shutting down"));
     }
 
     private void fail(Error error) {

@@ -69,8 +69,8 @@ abstract class DataStream<Q, R, T> extends ServerCall.Listener<Q> {
     final void shutDown() {
         mailbox.later(() -> fail(
                 ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
-                "the node shuts down",
-                "go to another node, or try again soon"));
+                "the node is shutting down",
+                "connect to another node, or retry shortly"));
     }
 
     final void fail(ErrorReason reason, String message, String hint) {

@@ -57,7 +57,7 @@ final class ProduceStream extends DataStream<ProduceBatch, ProduceResponse, Prod
             batch.release();
         } else if (batch.number() != nextNumber) {
             batch.release();
-            String problem = "batch number " + batch.number() + ", expected " + nextNumber;
+            String problem = "received batch number " + batch.number() + ", expected " + nextNumber;
             appender.countRefusal(ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_REQUEST, problem));
             fail(ErrorReason.ERROR_REASON_INVALID_REQUEST, problem, "number the batches of a stream 1, 2, 3, ...");
         } else {
@@ -117,7 +117,7 @@ final class ProduceStream extends DataStream<ProduceBatch, ProduceResponse, Prod
                 fail(
                         ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
                         unsent.size() + " results were not read for " + stallTimeout.toSeconds() + " s",
-                        "read the results of a produce stream as they come");
+                        "read the results of a produce stream as they arrive");
             }
             watchForStall();
         };

@@ -84,7 +84,10 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
             case REMOVE -> remove(request.getRemove().getSubscription());
             case CREDIT -> addCredit(request.getCredit());
             case REQUEST_NOT_SET ->
-                fail(ErrorReason.ERROR_REASON_INVALID_REQUEST, "a subscribe request without add, remove or credit", "");
+                fail(
+                        ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                        "a subscribe request must set add, remove or credit",
+                        "");
         }
         requestMore();
     }
@@ -107,7 +110,7 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
         if (subscriptions.containsKey(id)) {
             fail(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "subscription " + id + " exists: every add needs a number of its own",
+                    "subscription " + id + " already exists: every add needs a new number",
                     "");
             return;
         }
@@ -129,7 +132,7 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
 
     private static @Nullable Error problemOf(AddPartition wanted) {
         if (!Uuids.isUuid(wanted.getTopicId())) {
-            return invalid("a topic id of " + wanted.getTopicId().size() + " bytes, it has " + Uuids.SIZE_BYTES);
+            return invalid("topic_id has " + wanted.getTopicId().size() + " bytes, but must have " + Uuids.SIZE_BYTES);
         }
         if (wanted.getOffset() < 0) {
             return invalid("offset " + wanted.getOffset() + " is below 0");
@@ -159,7 +162,7 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
     private void addCredit(AddCredit credit) {
         Subscription subscription = subscriptions.get(credit.getSubscription());
         if (subscription != null && credit.getBytes() < 1) {
-            end(subscription.id, invalid("credit of " + credit.getBytes() + " bytes is not above 0"));
+            end(subscription.id, invalid("the credit is " + credit.getBytes() + " bytes, but must be above 0"));
         } else if (subscription != null) {
             subscription.handle.addCredit(credit.getBytes());
         }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The services for logins, users, ACLs and quotas. */
+/** The gRPC service for SCRAM authentication. */
 @NullMarked
 package io.varve.grpc.security;
 

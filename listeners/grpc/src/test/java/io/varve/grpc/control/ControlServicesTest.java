@@ -147,7 +147,7 @@ class ControlServicesTest {
 
         services.close();
 
-        assertThat(session.status.join().getDescription()).contains("the node shuts down");
+        assertThat(session.status.join().getDescription()).contains("the node is shutting down");
     }
 
     @Test

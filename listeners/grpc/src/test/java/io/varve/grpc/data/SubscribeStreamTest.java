@@ -143,7 +143,7 @@ class SubscribeStreamTest {
             Consumer consumer = new Consumer(server);
             consumer.add(1, 0, 0, MUCH);
             consumer.add(1, 1, 0, MUCH);
-            assertThat(consumer.answers.error().getMessage()).contains("subscription 1 exists");
+            assertThat(consumer.answers.error().getMessage()).contains("subscription 1 already exists");
         }
     }
 

@@ -23,11 +23,11 @@ public record DescribeCluster(Broker broker) implements Handler<DescribeClusterR
     public void handle(Call call, DescribeClusterRequestData request) {
         if (request.endpointType() != BROKERS && request.endpointType() != CONTROLLERS) {
             throw Errors.UNSUPPORTED_ENDPOINT_TYPE.exception(
-                    "endpoints of type " + request.endpointType() + ", only 1 and 2 are known");
+                    "the endpoint type is " + request.endpointType() + ", but must be 1 (brokers) or 2 (controllers)");
         }
         if (request.endpointType() == CONTROLLERS) {
             throw Errors.MISMATCHED_ENDPOINT_TYPE.exception(
-                    "this is a node for clients, not one for controllers alone");
+                    "the request is for a controller endpoint, but this is a broker endpoint");
         }
         MetadataImage image = broker.image().get();
         DescribeClusterResponseData answer = new DescribeClusterResponseData()

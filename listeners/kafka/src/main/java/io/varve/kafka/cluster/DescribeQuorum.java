@@ -46,7 +46,7 @@ public record DescribeQuorum(Broker broker) implements Handler<DescribeQuorumReq
                                 .setErrorMessage(
                                         quorum.hasError()
                                                 ? Codes.sentence(quorum.getError())
-                                                : "the metadata quorum has no leader: fewer than a majority of its voters answer");
+                                                : "the metadata quorum has no leader: fewer than a majority of its voters are reachable");
                     }
                     boolean withNodes = call.version() >= WITH_NODES;
                     DescribeQuorumResponseData answer = new DescribeQuorumResponseData()

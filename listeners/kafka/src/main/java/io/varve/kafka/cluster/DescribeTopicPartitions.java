@@ -37,7 +37,7 @@ public record DescribeTopicPartitions(Broker broker) implements Handler<Describe
         DescribeTopicPartitionsRequestData.Cursor from = request.cursor();
         if (from != null && from.partitionIndex() < 0) {
             throw Errors.INVALID_REQUEST.exception(
-                    "the cursor is at partition " + from.partitionIndex() + ", not 0 or more");
+                    "the cursor's partition is " + from.partitionIndex() + ", but must be 0 or more");
         }
         int room = Math.max(1, Math.min(PAGE_MAX, request.responsePartitionLimit()));
         for (String name : names(call, image, request)) {

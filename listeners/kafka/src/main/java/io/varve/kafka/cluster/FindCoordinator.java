@@ -26,7 +26,7 @@ public record FindCoordinator(Broker broker) implements Handler<FindCoordinatorR
         List<String> keys = call.version() < MANY_KEYS ? List.of(request.key()) : request.coordinatorKeys();
         if (request.keyType() != CoordinatorType.GROUP.id()) {
             // The error must not be retriable, or a producer would hang for a minute.
-            String why = "this cluster has groups, and neither transactions nor share groups";
+            String why = "this cluster supports consumer groups, but not transactions or share groups";
             call.answer(answer(
                     call.version(),
                     keys.stream()
@@ -56,7 +56,7 @@ public record FindCoordinator(Broker broker) implements Handler<FindCoordinatorR
     private static Coordinator encode(String group, int leader, Brokers brokers) {
         Optional<Endpoint> endpoint = brokers.endpoint(leader);
         return endpoint.isEmpty()
-                ? refused(group, Errors.COORDINATOR_NOT_AVAILABLE, "group " + group + " has no coordinator now")
+                ? refused(group, Errors.COORDINATOR_NOT_AVAILABLE, "group " + group + " currently has no coordinator")
                 : new Coordinator()
                         .setKey(group)
                         .setNodeId(leader)

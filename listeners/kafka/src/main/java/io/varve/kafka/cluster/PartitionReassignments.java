@@ -77,7 +77,8 @@ public record PartitionReassignments(Broker broker) {
             return Optional.empty();
         }
         if (replicas.isEmpty()) {
-            return Optional.of(refused(one, Errors.INVALID_REPLICA_ASSIGNMENT, "a partition needs a replica"));
+            return Optional.of(
+                    refused(one, Errors.INVALID_REPLICA_ASSIGNMENT, "a partition needs at least one replica"));
         }
         int now = broker.image()
                 .get()
@@ -91,7 +92,7 @@ public record PartitionReassignments(Broker broker) {
                         one,
                         Errors.INVALID_REPLICATION_FACTOR,
                         "the partition has " + now + " replicas, not " + replicas.size()
-                                + ", and the request does not allow to change that"));
+                                + ", and the request does not allow a change of the replication factor"));
     }
 
     private static ReassignablePartitionResponse refused(ReassignablePartition one, Errors error, String message) {

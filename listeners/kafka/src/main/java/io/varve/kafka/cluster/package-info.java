@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Requests for nodes, topics and coordinators. */
+/** The handlers of requests for cluster metadata, coordinators, leader elections and reassignments. */
 @NullMarked
 package io.varve.kafka.cluster;
 

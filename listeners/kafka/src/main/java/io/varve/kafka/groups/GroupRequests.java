@@ -28,7 +28,7 @@ final class GroupRequests {
 
     static void requireId(String group) {
         if (group == null || group.isEmpty()) {
-            throw Errors.INVALID_GROUP_ID.exception("a group's id must not be empty");
+            throw Errors.INVALID_GROUP_ID.exception("a group id must not be empty");
         }
     }
 

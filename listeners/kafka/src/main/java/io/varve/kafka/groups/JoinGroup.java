@@ -26,8 +26,9 @@ public record JoinGroup(Broker broker) implements Handler<JoinGroupRequestData> 
         GroupRequests.requireId(request.groupId());
         int session = request.sessionTimeoutMs();
         if (session < SESSION_MIN_MILLIS || session > SESSION_MAX_MILLIS) {
-            throw Errors.INVALID_SESSION_TIMEOUT.exception("group %s: session.timeout.ms is %d, not from %d to %d"
-                    .formatted(request.groupId(), session, SESSION_MIN_MILLIS, SESSION_MAX_MILLIS));
+            throw Errors.INVALID_SESSION_TIMEOUT.exception(
+                    "group %s: session.timeout.ms is %d, but must be from %d to %d"
+                            .formatted(request.groupId(), session, SESSION_MIN_MILLIS, SESSION_MAX_MILLIS));
         }
         CompletableFuture<JoinGroupResponseData> answer = new CompletableFuture<>();
         GroupRequests.failWith(

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Requests of members of groups, for their positions, and about groups. */
+/** The handlers of requests for consumer group membership, committed offsets and group administration. */
 @NullMarked
 package io.varve.kafka.groups;
 

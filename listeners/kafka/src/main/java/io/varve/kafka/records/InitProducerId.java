@@ -21,12 +21,12 @@ public final class InitProducerId implements Handler<InitProducerIdRequestData> 
     public void handle(Call call, InitProducerIdRequestData request) {
         var next = ids.of(call.caller());
         if (request.transactionalId() != null) {
-            throw Errors.INVALID_REQUEST.exception("there are no transactions here: leave out transactional.id");
+            throw Errors.INVALID_REQUEST.exception("transactions are not supported: remove transactional.id");
         }
         if ((request.producerId() == RecordBatch.NO_PRODUCER_ID)
                 != (request.producerEpoch() == RecordBatch.NO_PRODUCER_EPOCH)) {
             throw Errors.INVALID_REQUEST.exception("producer id " + request.producerId() + ", epoch "
-                    + request.producerEpoch() + ": either both are set or both are -1");
+                    + request.producerEpoch() + ": either both must be set or both must be -1");
         }
         call.answer(next.get()
                 .handle((id, failure) -> failure == null

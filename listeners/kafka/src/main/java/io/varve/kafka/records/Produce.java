@@ -173,11 +173,11 @@ public final class Produce implements Handler<ProduceRequestData> {
             if (response.acks == Acks.ACKS_UNSPECIFIED) {
                 refuse(ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS, "acks must be 0, 1, or -1 for all");
             } else if (batch == null) {
-                refuse(ErrorReason.ERROR_REASON_INVALID_RECORD, "no records");
+                refuse(ErrorReason.ERROR_REASON_INVALID_RECORD, "the request has no records");
             } else if (!isOneBatch(batch)) {
                 refuse(
                         ErrorReason.ERROR_REASON_INVALID_RECORD,
-                        batch.readableBytes() + " bytes are not one batch of format 2");
+                        batch.readableBytes() + " bytes of records are not exactly one batch of format 2");
             } else {
                 sequenced = sequenced(batch);
                 short version = response.call.version();

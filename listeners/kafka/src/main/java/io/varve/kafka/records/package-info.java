@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Requests for records and their offsets. */
+/** The handlers of requests that produce records, fetch them and look up offsets. */
 @NullMarked
 package io.varve.kafka.records;
 

@@ -177,12 +177,13 @@ public record AclRequests(Broker broker) {
         Resource resource = Stream.of(Resource.values())
                 .filter(r -> r.name().equals("RESOURCE_" + type))
                 .min(Comparator.naturalOrder())
-                .orElseThrow(() -> Errors.INVALID_REQUEST.exception("there are no rules for a " + type + " here"));
+                .orElseThrow(() ->
+                        Errors.INVALID_REQUEST.exception("ACLs for the resource type " + type + " are not supported"));
         Operation operation = Stream.of(Operation.values())
                 .filter(o -> o.name().equals("OPERATION_" + binding.entry().operation()))
                 .min(Comparator.naturalOrder())
                 .orElseThrow(() -> Errors.INVALID_REQUEST.exception(
-                        "there are no rules for " + binding.entry().operation() + " here"));
+                        "ACLs for the operation " + binding.entry().operation() + " are not supported"));
         return new AccessRule(
                 binding.entry().principal(),
                 binding.entry().host(),

@@ -81,12 +81,13 @@ public record ClientQuotas(Broker broker) {
 
     private static SetQuota command(AlterClientQuotasRequestData.EntryData entry) {
         if (entry.entity().size() != 1 || !entry.entity().get(0).entityType().equals(ClientQuotaEntity.USER)) {
-            throw Errors.INVALID_REQUEST.exception("quotas are for users here, not for client ids or addresses");
+            throw Errors.INVALID_REQUEST.exception(
+                    "quotas are supported for users only, not for client ids or IP addresses");
         }
         Map<String, OptionalLong> rates = new HashMap<>();
         for (AlterClientQuotasRequestData.OpData op : entry.ops()) {
             if (!List.of(PRODUCE, CONSUME).contains(op.key()) || !(op.remove() || op.value() >= 1)) {
-                throw Errors.INVALID_REQUEST.exception("%s=%s is no quota: there are %s and %s, from 1 on"
+                throw Errors.INVALID_REQUEST.exception("%s=%s is not a valid quota: set %s or %s to at least 1"
                         .formatted(op.key(), op.value(), PRODUCE, CONSUME));
             }
             rates.put(op.key(), OptionalLong.of(op.remove() ? 0 : (long) op.value()));

@@ -73,7 +73,8 @@ public record UserScramCredentials(Broker broker) {
 
     private static ScramMechanism mechanism(byte code) {
         if (code < 1 || code > ScramMechanism.values().length) {
-            throw Errors.UNSUPPORTED_SASL_MECHANISM.exception("mechanism " + code + " is neither SHA-256 nor SHA-512");
+            throw Errors.UNSUPPORTED_SASL_MECHANISM.exception(
+                    "mechanism " + code + " is neither SCRAM-SHA-256 nor SCRAM-SHA-512");
         }
         return ScramMechanism.values()[code - 1];
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Users and rules, as Kafka's tools ask for them. */
+/** The handlers of requests that manage SCRAM credentials, ACLs and client quotas. */
 @NullMarked
 package io.varve.kafka.security;
 

@@ -148,11 +148,11 @@ public record AlterConfigs(Broker broker) {
     private TopicImage topic(Wanted one) {
         if (one.type() != ConfigResource.Type.TOPIC.id()) {
             throw Errors.INVALID_REQUEST.exception(
-                    "only configs of topics are changed here; a node has its own in node.yaml, and reads them when it starts;"
-                            + " moves of replicas are limited by varve reassign apply --throttle");
+                    "only topic configs can be altered; a node reads its settings from node.yaml when it starts,"
+                            + " and reassignments are throttled with varve reassign apply --throttle");
         }
         if (one.name().isEmpty()) {
-            throw Errors.INVALID_REQUEST.exception("there are no configs for all topics together: name one");
+            throw Errors.INVALID_REQUEST.exception("there are no default configs for all topics: name a topic");
         }
         return broker.image().get().topic(one.name()).orElseThrow(() -> {
             MetadataError unknown = TopicRequests.unknown(one.name());

@@ -47,12 +47,12 @@ final class ConfigChangeDecoder {
             }
             OpType operation = OpType.forId(config.configOperation());
             if (operation == null) {
-                throw Errors.INVALID_REQUEST.exception("topic config " + config.name() + ": there is no operation "
-                        + config.configOperation() + ", only 0 to 3");
+                throw Errors.INVALID_REQUEST.exception("topic config " + config.name() + ": the operation is "
+                        + config.configOperation() + ", but must be 0 to 3");
             }
             if (config.value() == null && operation != OpType.DELETE) {
                 throw Errors.INVALID_REQUEST.exception(
-                        "topic config " + config.name() + " has no value: DELETE brings back the default");
+                        "topic config " + config.name() + " has no value: use DELETE to restore the default");
             }
             switch (operation) {
                 case SET -> dialect.put(config.name(), config.value(), set);
@@ -70,7 +70,7 @@ final class ConfigChangeDecoder {
         TopicConfigKey key = TopicConfigCatalog.accepted().get(name);
         if (key == null || !key.isList() || value == null) {
             throw Errors.INVALID_CONFIG.exception(
-                    "topic config " + name + " is no list: " + operation + " is not possible, SET is");
+                    "topic config " + name + " is not a list: use SET instead of " + operation);
         }
         Set<String> items = new LinkedHashSet<>(TopicConfigKey.items(TopicConfigCatalog.value(topic, name)));
         List<String> given = TopicConfigKey.items(TopicConfigCatalog.plain(name, value));

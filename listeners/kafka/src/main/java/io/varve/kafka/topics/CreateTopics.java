@@ -65,8 +65,8 @@ public record CreateTopics(Broker broker) implements Handler<CreateTopicsRequest
             return wanted.addAllAssignments(assignments(topic)).build();
         }
         if (topic.replicationFactor() == 0) { // The broker would take 0 for the default.
-            throw Errors.INVALID_REPLICATION_FACTOR.exception(
-                    "topic " + topic.name() + ": a replication factor of 0, not 1 or more, or -1 for the default");
+            throw Errors.INVALID_REPLICATION_FACTOR.exception("topic " + topic.name()
+                    + ": the replication factor is 0, but must be 1 or more, or -1 for the default");
         }
         return wanted.setPartitions(topic.numPartitions() == DEFAULT ? DEFAULT_PARTITIONS : topic.numPartitions())
                 .setReplicationFactor(topic.replicationFactor() == DEFAULT ? 0 : topic.replicationFactor())
@@ -76,7 +76,7 @@ public record CreateTopics(Broker broker) implements Handler<CreateTopicsRequest
     private static List<ReplicaAssignment> assignments(CreatableTopic topic) {
         if (topic.numPartitions() != DEFAULT || topic.replicationFactor() != DEFAULT) {
             throw Errors.INVALID_REQUEST.exception("topic " + topic.name()
-                    + ": with replicas assigned, partitions and replication factor must both be -1");
+                    + ": with a replica assignment, the partition count and the replication factor must both be -1");
         }
         List<CreatableReplicaAssignment> ordered = topic.assignments().stream()
                 .sorted(Comparator.comparingInt(CreatableReplicaAssignment::partitionIndex))
@@ -84,7 +84,7 @@ public record CreateTopics(Broker broker) implements Handler<CreateTopicsRequest
         for (int i = 0; i < ordered.size(); i++) {
             if (ordered.get(i).partitionIndex() != i) {
                 throw Errors.INVALID_REPLICA_ASSIGNMENT.exception(
-                        "topic %s: %d partitions are assigned, and partition %d is not among them once"
+                        "topic %s: the assignment has %d partitions, but does not name partition %d exactly once"
                                 .formatted(topic.name(), ordered.size(), i));
             }
         }
@@ -92,7 +92,7 @@ public record CreateTopics(Broker broker) implements Handler<CreateTopicsRequest
             List<Integer> nodes = one.brokerIds();
             if (nodes.isEmpty() || Set.copyOf(nodes).size() < nodes.size()) {
                 throw Errors.INVALID_REPLICA_ASSIGNMENT.exception(
-                        "topic %s, partition %d: %s is no list of different nodes"
+                        "topic %s, partition %d: the replicas %s must be one or more distinct nodes"
                                 .formatted(topic.name(), one.partitionIndex(), nodes));
             }
         }

@@ -42,7 +42,7 @@ public record DeleteTopics(Broker broker) implements Handler<DeleteTopicsRequest
                     : Optional.ofNullable(topic.name());
             if (byId == (topic.name() != null)) {
                 answer.responses()
-                        .add(refused(topic, Errors.INVALID_REQUEST, "a topic is named by its name or by its id"));
+                        .add(refused(topic, Errors.INVALID_REQUEST, "a topic must be given either by name or by id"));
             } else if (name.isEmpty()) {
                 answer.responses()
                         .add(refused(

@@ -67,7 +67,7 @@ public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsR
             default ->
                 CompletableFuture.completedFuture(refused(
                         Errors.INVALID_REQUEST,
-                        "only topics and nodes have configs here, not resources of type " + asked.resourceType()));
+                        "only topics and brokers have configs, not resources of type " + asked.resourceType()));
         };
     }
 
@@ -117,7 +117,7 @@ public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsR
             number = Integer.parseInt(id);
         } catch (NumberFormatException e) {
             return CompletableFuture.completedFuture(
-                    refused(Errors.INVALID_REQUEST, "\"" + id + "\" is not the id of a node"));
+                    refused(Errors.INVALID_REQUEST, "\"" + id + "\" is not a node id"));
         }
         return settings.submit(DescribeNodeConfigsRequest.newBuilder()
                         .setNodeId(number)

@@ -30,7 +30,7 @@ public final class ApiVersions implements Handler<ApiVersionsRequestData> {
     public void handle(Call call, ApiVersionsRequestData request) {
         if (!new ApiVersionsRequest(request, call.version()).isValid()) {
             throw Errors.INVALID_REQUEST.exception(
-                    "client software \"%s\", version \"%s\": letters, digits, - and . only"
+                    "client software \"%s\", version \"%s\": only letters, digits, - and . are allowed"
                             .formatted(request.clientSoftwareName(), request.clientSoftwareVersion()));
         }
         call.answer(answer(apis));

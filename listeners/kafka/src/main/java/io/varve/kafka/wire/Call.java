@@ -117,7 +117,7 @@ public final class Call {
     /** A raw token has no error code: the client learns of a failure when the connection closes. */
     private static void writeRawToken(FrameConnection to, SaslAuthenticateResponseData reply) {
         if (reply.errorCode() != Errors.NONE.code()) {
-            to.refuse("its login failed: " + reply.errorMessage());
+            to.refuse("authentication failed: " + reply.errorMessage());
             return;
         }
         byte[] token = reply.authBytes();

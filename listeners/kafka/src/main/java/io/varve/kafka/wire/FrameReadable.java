@@ -69,7 +69,7 @@ final class FrameReadable implements Readable {
     public byte[] readArray(int length) {
         if (length > frame.readableBytes()) { // before memory is taken for it
             throw new IndexOutOfBoundsException(
-                    "a field of " + length + " bytes, and " + frame.readableBytes() + " are left of the request");
+                    "a field has " + length + " bytes, but only " + frame.readableBytes() + " remain in the request");
         }
         byte[] bytes = new byte[length];
         frame.readBytes(bytes);
@@ -91,7 +91,7 @@ final class FrameReadable implements Readable {
                 return value;
             }
         }
-        throw new IllegalArgumentException("a number of more than 5 bytes");
+        throw new IllegalArgumentException("a varint is longer than 5 bytes");
     }
 
     @Override
@@ -110,7 +110,7 @@ final class FrameReadable implements Readable {
                 return value >>> 1 ^ -(value & 1);
             }
         }
-        throw new IllegalArgumentException("a number of more than 10 bytes");
+        throw new IllegalArgumentException("a varlong is longer than 10 bytes");
     }
 
     @Override

@@ -4,7 +4,8 @@ package io.varve.kafka.wire;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * Answers the requests of one key. Called on the connection's event loop: it must not block. What it throws becomes the request's error answer.
+ * Handles the requests of one Kafka API key. It is called on the connection's event loop and must not block. It responds through the {@link Call}, at once
+ * or later. An exception that it throws becomes the request's error response.
  *
  * @param <Q> Kafka's class of the request
  */

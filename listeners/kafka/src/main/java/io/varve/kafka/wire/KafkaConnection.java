@@ -48,7 +48,7 @@ public final class KafkaConnection implements FrameHandler {
     private static final int UNAUTHENTICATED_BYTES_MAX = 16 << 10;
     private static final long IDLE_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
-    /** What one kind of request keeps between its requests. */
+    /** State that a request handler keeps on the connection between requests, such as a fetch session. */
     public interface State {
         /** Called on the event loop when the connection has been closed. */
         void close();
@@ -152,7 +152,8 @@ public final class KafkaConnection implements FrameHandler {
         String missing = length > UNAUTHENTICATED_BYTES_MAX && calls.isEmpty() ? login.refusal(ApiKeys.PRODUCE) : "";
         return missing.isEmpty()
                 ? ""
-                : "a frame of " + length + " bytes, the limit is " + UNAUTHENTICATED_BYTES_MAX + " while " + missing;
+                : "received a frame of " + length + " bytes, the limit is " + UNAUTHENTICATED_BYTES_MAX
+                        + " until the client authenticates: " + missing;
     }
 
     @Override
@@ -202,7 +203,7 @@ public final class KafkaConnection implements FrameHandler {
                     && System.nanoTime() - reservedNanos >= timeout.toNanos()
                     && appender().isContended()) {
                 connection.refuse("a Produce request was not complete after " + timeout.toSeconds()
-                        + " s, and other producers wait for its memory");
+                        + " s, and other producers are waiting for its memory");
             }
             watchReservation();
         };
@@ -235,8 +236,8 @@ public final class KafkaConnection implements FrameHandler {
                 begin(frame);
             }
         } catch (RuntimeException e) {
-            LOG.debug("a request of {} cannot be read", connection, e);
-            connection.refuse("a request that cannot be read: " + e.getMessage());
+            LOG.debug("could not parse a request from {}", connection, e);
+            connection.refuse("could not parse a request: " + e.getMessage());
         } finally {
             isBeginning = false;
             frame.release();
@@ -254,11 +255,11 @@ public final class KafkaConnection implements FrameHandler {
         Apis.Api api = apis.find(id);
         FrameReadable in = new FrameReadable(frame);
         if (api == null || (!api.serves(version) && api.key() != ApiKeys.API_VERSIONS)) {
-            connection.refuse("it asks for version " + version + " of "
-                    + (ApiKeys.hasId(id) ? ApiKeys.forId(id).toString() : "the unknown key " + id) + ", "
+            connection.refuse("the client requested version " + version + " of "
+                    + (ApiKeys.hasId(id) ? ApiKeys.forId(id).toString() : "the unknown API key " + id) + ", "
                     + (api == null
-                            ? "which is not served here"
-                            : "served are " + api.oldest() + " to " + api.newest()));
+                            ? "which is not supported"
+                            : "but the supported versions are " + api.oldest() + " to " + api.newest()));
             return;
         }
         RequestHeaderData header = new RequestHeaderData(in, api.key().requestHeaderVersion(version));
@@ -270,7 +271,7 @@ public final class KafkaConnection implements FrameHandler {
         String clientId = header.clientId() == null ? "" : header.clientId();
         String missing = login.refusal(api.key());
         if (!missing.isEmpty()) {
-            connection.refuse("it asks for " + api.key() + ", but " + missing);
+            connection.refuse("the client sent " + api.key() + ", but " + missing);
             return;
         }
         dispatch(api, new Call(this, request, in, header.correlationId(), clientId), request, in.batchBytes());
@@ -296,7 +297,7 @@ public final class KafkaConnection implements FrameHandler {
             call.fail(Codes.known(refused));
         } catch (RuntimeException e) {
             if (Errors.forException(e) == Errors.UNKNOWN_SERVER_ERROR) {
-                LOG.error("{} of {} failed", api.key(), connection, e);
+                LOG.error("a {} request from {} failed", api.key(), connection, e);
             }
             call.fail(e);
         }
@@ -341,7 +342,7 @@ public final class KafkaConnection implements FrameHandler {
         try {
             return call.write(connection);
         } catch (RuntimeException e) {
-            LOG.error("an answer to {} version {} cannot be written", call.key(), call.version(), e);
+            LOG.error("could not encode the response to {} version {}", call.key(), call.version(), e);
             connection.close();
             return 0;
         }

@@ -30,7 +30,7 @@ final class Login {
                     Stream.of(PLAIN), Arrays.stream(ScramMechanism.values()).map(ScramMechanism::word))
             .toList();
     private static final String IN_THE_CLEAR =
-            "a password came in the clear, and was not looked at: use SCRAM, or a listener with TLS";
+            "the password was sent unencrypted and was not checked: use SCRAM, or a listener with TLS";
 
     private final Authentication authentication;
     private final FrameConnection connection;
@@ -50,7 +50,7 @@ final class Login {
         this.connection = connection;
         this.from = new Origin(policy.name(), connection.remoteAddress());
         this.isPrivate = policy.tls() || connection.remoteAddress().isLoopbackAddress();
-        this.missing = policy.requiresLogin() ? "this listener wants to know who it is" : "";
+        this.missing = policy.requiresLogin() ? "this listener requires authentication" : "";
         this.permissions = authentication.anonymous(from);
     }
 
@@ -91,7 +91,7 @@ final class Login {
 
     void shakeHands(Call call, SaslHandshakeRequestData request) {
         mechanism = request.mechanism();
-        missing = "its login has not succeeded"; // who fails is not taken for somebody without a name
+        missing = "SASL authentication has not succeeded"; // a client that fails must not count as anonymous
 
         boolean isKnown = MECHANISMS.contains(mechanism);
         expectsRawToken = isKnown && call.version() == 0;
@@ -111,7 +111,7 @@ final class Login {
         } else {
             call.answer(new SaslAuthenticateResponseData()
                     .setErrorCode(Errors.ILLEGAL_SASL_STATE.code())
-                    .setErrorMessage("a mechanism has to be agreed on first"));
+                    .setErrorMessage("a SaslHandshake request must select a supported mechanism first"));
         }
     }
 

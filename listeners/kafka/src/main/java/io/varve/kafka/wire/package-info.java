@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Requests as they come and answers as they go. */
+/** A Kafka connection: request parsing, SASL authentication, dispatch to handlers, error codes and response encoding. */
 @NullMarked
 package io.varve.kafka.wire;
 
