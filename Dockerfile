@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-# A node of Varve and its command line, from a checkout or from an unpacked archive:
+# Builds an image with a Varve node and the varve command, from a checkout or from an unpacked release archive:
 #   docker build -t varve .
-# The base is any image with Java (17 or later) and bash. With a finished build, nothing else is fetched.
+# The base can be any image with Java 17 or later and bash. If Varve is already built, nothing else is downloaded.
 ARG BASE_IMAGE=eclipse-temurin:17-jre
 
-# Begin of the build stage, which an archive's copy of this file does not have.
-# It takes the result of ./mvnw -Dquickly package if there is one. Otherwise it builds the sources, and first installs a
-# JDK and Maven with apt-get if its image lacks them. That image defaults to the base, so that no second one is pulled.
+# Begin of the build stage. The copy of this file in a release archive omits it.
+# The stage uses the output of ./mvnw -Dquickly package if it exists. Otherwise it builds the sources, and first installs a
+# JDK and Maven with apt-get if its image lacks them. That image defaults to the base, so that no second image is pulled.
 ARG BUILD_IMAGE
 FROM ${BUILD_IMAGE:-$BASE_IMAGE} AS build
 ARG TREE=distribution/target/varve
@@ -16,7 +16,7 @@ RUN /src/distribution/src/build/image-tree "${TREE}" /installation
 
 FROM ${BASE_IMAGE}
 COPY --from=build /installation /opt/varve/
-# A directory of its own for the node's data, and archives of classes for a fast start.
+# Creates the varve user, the storage directory, and the CDS archives that shorten start-up.
 RUN groupadd --gid 7171 varve \
     && useradd --uid 7171 --gid varve --no-create-home --home-dir /var/lib/varve --shell /usr/sbin/nologin varve \
     && install -d -o varve -g varve -m 0700 /var/lib/varve \
@@ -25,7 +25,7 @@ RUN groupadd --gid 7171 varve \
     && find /opt/varve ! -perm -o=r -exec chmod a+rX {} + \
     && /opt/varve/lib/make-archives /opt/varve/archives
 
-# An archive's copy of this file knows them.
+# The copy of this file in a release archive has the real values.
 ARG VERSION=unknown
 ARG COMMIT=unknown
 LABEL org.opencontainers.image.title="Varve" \
@@ -34,8 +34,9 @@ LABEL org.opencontainers.image.title="Varve" \
     org.opencontainers.image.version="${VERSION}" \
     org.opencontainers.image.revision="${COMMIT}"
 
-# Every setting of the node can be given as VARVE_NODE_*; these make one node that clients on this host reach at
-# localhost:7171. Its heap follows the container's memory limit; without one it has 256 MiB and as much outside of it.
+# Every node setting can be given as a VARVE_NODE_* variable. These defaults run a single node that clients on the host
+# reach at localhost:7171. The heap follows the container's memory limit. Without a limit, the node has 256 MiB of heap
+# and 256 MiB of direct memory.
 ENV VARVE_NODE_NODE_ID=1 \
     VARVE_NODE_STORAGE_DIRECTORIES=/var/lib/varve \
     VARVE_NODE_LISTENERS=public=0.0.0.0:7171@localhost:7171 \
@@ -45,7 +46,7 @@ ENV VARVE_NODE_NODE_ID=1 \
 USER varve
 VOLUME /var/lib/varve
 EXPOSE 7171 7172 7173 7180
-# A node that is told to stop hands over its partitions first; give it 40 s (docker stop --time 40).
+# A graceful shutdown transfers partition leadership first. Allow 40 s for it (docker stop --time 40).
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=5s --timeout=5s --start-period=60s --retries=3 CMD ["/opt/varve/container/health"]
 ENTRYPOINT ["/opt/varve/container/entrypoint"]

@@ -1,41 +1,45 @@
 # SPDX-License-Identifier: Apache-2.0
-# Three nodes, each with a volume of its own, that clients on this host reach at localhost:7171, 7271 and 7371, and
-# containers of this network at varve-1:9171, varve-2:9171 and varve-3:9171. Kafka's protocol is at localhost:9092, 9192 and 9292,
-# and at port 9094 of each in the network:
-#   docker compose up -d      (docs/containers.md); the console is at http://localhost:7180
-# A fourth, which has no vote in the metadata quorum:
+# A cluster of three nodes, each with its own volume. docs/containers.md describes it. Start it with:
+#   docker compose up -d
+#
+#                    from this host               from containers in this network
+#   gRPC             localhost:7171, 7271, 7371   varve-1:9171, varve-2:9171, varve-3:9171
+#   Kafka protocol   localhost:9092, 9192, 9292   varve-1:9094, varve-2:9094, varve-3:9094
+#   console          http://localhost:7180
+#
+# Add a fourth node, which is not a voter of the metadata quorum:
 #   docker-compose up -d varve-4
-# Prometheus at localhost:9090, and Grafana at localhost:3000:
+# Add Prometheus at localhost:9090 and Grafana at localhost:3000:
 #   docker-compose --profile monitoring up -d
-# Works with docker-compose 1.28 or later and with docker compose.
+# This file works with docker-compose 1.28 or later and with docker compose.
 
 x-environment: &environment
   VARVE_NODE_CLUSTER_ID: ${VARVE_CLUSTER_ID:-VmFydmVDb21wb3NlRGVtbw}
   VARVE_NODE_QUORUM_VOTERS: 1@varve-1:7173:7172,2@varve-2:7173:7172,3@varve-3:7173:7172
-  # Whoever reaches a port may do everything, so ports are published on 127.0.0.1 only (docs/security.md).
+  # There is no authentication or TLS, so ports are published on 127.0.0.1 only (docs/security.md).
   VARVE_NODE_SECURITY: open
   VARVE_NODE_PEER_BIND: 0.0.0.0:7172
   VARVE_NODE_RAFT_BIND: 0.0.0.0:7173
   VARVE_NODE_LOG_LEVEL: ${VARVE_LOG_LEVEL:-info}
-  # Settings that older images do not know, and ignore in this form.
-  # docs/containers.md says how to build the image again after a git pull.
+  # Older images do not know these settings, and ignore them in the VARVE_DEFAULT_ form.
+  # docs/containers.md explains how to rebuild the image after a git pull.
   VARVE_DEFAULT_AUTO_CREATE_TOPICS_ENABLE: ${VARVE_AUTO_CREATE_TOPICS:-true}
-  # A published port does not arrive on the container's loopback.
+  # Connections through a published port do not come from the container's loopback address.
   VARVE_DEFAULT_CONSOLE_CLIENTS: ${VARVE_CONSOLE_CLIENTS:-any}
-  # none, for a node that is to have no vote though the list above names it.
+  # Set it to none to start a node as a non-voter although the list of voters above names it.
   VARVE_INITIAL_VOTERS: ${VARVE_INITIAL_VOTERS:-}
-  # For varve in the container (docker-compose exec varve-1 varve ...).
+  # The bootstrap addresses of the varve command inside a container (docker-compose exec varve-1 varve ...).
   VARVE_BOOTSTRAP: varve-1:9171,varve-2:9171,varve-3:9171
   VARVE_JAVA_OPTS: ${VARVE_JAVA_OPTS:-}
   VARVE_JAVA_OPTS_NODE: ${VARVE_JAVA_OPTS_NODE:-}
 
 x-node: &node
   image: ${VARVE_IMAGE:-varve}
-  # Also after a restart of the host; not after docker-compose stop.
+  # Nodes also restart after a reboot of the host, but not after docker-compose stop.
   restart: unless-stopped
-  # A node that stops hands over its partitions, flushes its logs, and gives up after 30 s.
+  # A graceful shutdown transfers partition leadership and flushes the logs. It times out after 30 s.
   stop_grace_period: 40s
-  # The node's heap and direct memory follow it.
+  # The node sizes its heap and direct memory from this limit.
   mem_limit: ${VARVE_MEMORY:-768m}
 
 services:

@@ -5,7 +5,7 @@
 groups:
   - name: varve
     rules:
-      # Somebody waits now.
+      # Severity page: clients are affected now.
       - alert: VarvePartitionsOffline
         expr: sum by (job, cluster, namespace) (varve_partitions_offline) > 0
         for: 30s
@@ -15,7 +15,7 @@ groups:
         expr: sum by (job, cluster, namespace) (varve_partitions_under_min_isr) > 0
         for: 30s
         labels: {severity: page}
-        annotations: {summary: "{{ $value }} partitions take no records with acks=all"}
+        annotations: {summary: "{{ $value }} partitions are below min.insync.replicas and reject writes with acks=all"}
       - alert: VarveNoController
         # The second line covers a cluster whose nodes are all down, and the third a Prometheus that knows no node at all.
         expr: >-
@@ -24,54 +24,54 @@ groups:
           or 0 * absent_over_time(varve_node_info[1d])) != 1
         for: 30s
         labels: {severity: page}
-        annotations: {summary: "{{ $value }} nodes are the active controller, it should be one"}
+        annotations: {summary: "the cluster has {{ $value }} active controllers instead of one"}
       - alert: VarveRecordsLost
-        # The second half is for a node whose count began above 0, as after a restart.
+        # The second line covers a counter whose first sample is already above 0, as after a restart.
         expr: >-
           increase(varve_unclean_elections_total[1h]) > 0
           or (varve_unclean_elections_total > 0 unless varve_unclean_elections_total offset 1h)
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} leads partitions that may lack acknowledged records"}
+        annotations: {summary: "{{ $labels.instance }} won an unclean leader election, so acknowledged records may be lost"}
       - alert: VarveDiskOffline
         expr: varve_disk_offline == 1
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} has given up its data directory"}
+        annotations: {summary: "the storage directory of {{ $labels.instance }} is offline"}
       - alert: VarveDiskFull
         expr: varve_disk_full == 1
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} refuses appends"}
-      # Nobody waits yet.
+        annotations: {summary: "the disk of {{ $labels.instance }} is full, and the node rejects writes"}
+      # Severity ticket: the cluster is degraded, but still serves clients.
       - alert: VarvePartitionsUnderReplicated
         expr: sum by (job, cluster, namespace) (varve_partitions_under_replicated) > 0
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $value }} partitions have fewer copies in sync than they should"}
+        annotations: {summary: "{{ $value }} partitions are under-replicated"}
       - alert: VarveNodeSilent
-        # Whatever the job is called.
+        # The expression finds Varve's targets by their metric, so the job can have any name.
         expr: up == 0 and on (job, cluster, namespace) max_over_time(varve_node_info[1d])
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} does not answer Prometheus"}
+        annotations: {summary: "Prometheus cannot scrape {{ $labels.instance }}"}
       - alert: VarveGroupBehind
         expr: max by (job, cluster, namespace, group) (varve_group_lag_seconds) > 600
         for: 10m
         labels: {severity: ticket}
-        annotations: {summary: "a record has waited {{ $value }} s for group {{ $labels.group }}"}
+        annotations: {summary: "consumer group {{ $labels.group }} has a lag of {{ $value }} s"}
       - alert: VarveFollowerBehind
         expr: max by (job, cluster, namespace, follower) (varve_partition_follower_lag_seconds) > 60
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "node {{ $labels.follower }} had everything {{ $value }} s ago"}
+        annotations: {summary: "a follower on node {{ $labels.follower }} has a replication lag of {{ $value }} s"}
       - alert: VarveReplicaFailed
         expr: varve_partitions_failed > 0
         for: 1m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $value }} replicas on {{ $labels.instance }} have stopped"}
+        annotations: {summary: "{{ $value }} replicas on {{ $labels.instance }} have failed"}
       - alert: VarveTaskFails
         expr: varve_tasks_failing > 0
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "retention, compaction or a check fails on {{ $labels.instance }}"}
+        annotations: {summary: "a periodic task, such as retention or compaction, is failing on {{ $labels.instance }}"}
       - alert: VarveDiskFills
         expr: varve_disk_throttle_seconds > 0 or varve_disk_free_bytes / varve_disk_total_bytes < 0.1
         for: 5m
@@ -81,19 +81,19 @@ groups:
         expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_produce_duration_seconds_bucket[5m]))) > 1
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "one batch in a hundred takes {{ $value }} s on {{ $labels.instance }}"}
+        annotations: {summary: "the p99 produce latency on {{ $labels.instance }} is {{ $value }} s"}
       - alert: VarveFetchSlow
         expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_fetch_duration_seconds_bucket[5m]))) > 1
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "one read in a hundred takes {{ $value }} s on {{ $labels.instance }}"}
+        annotations: {summary: "the p99 fetch latency on {{ $labels.instance }} is {{ $value }} s"}
       - alert: VarveBudgetExhausted
         expr: avg_over_time(varve_budget_exhausted[5m]) > 0.5
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "clients wait for the {{ $labels.budget }} budget on {{ $labels.instance }}; varve cluster health names the largest holders"}
+        annotations: {summary: "clients are waiting for the {{ $labels.budget }} memory budget on {{ $labels.instance }}; varve cluster health names the largest holders"}
       - alert: VarveDiskSlow
         expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_flush_duration_seconds_bucket[5m]))) > 0.5
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "one flush in a hundred takes {{ $value }} s on {{ $labels.instance }}"}
+        annotations: {summary: "the p99 disk flush latency on {{ $labels.instance }} is {{ $value }} s"}

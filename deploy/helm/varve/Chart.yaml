@@ -4,5 +4,5 @@ name: varve
 description: A replicated distributed commit log
 version: 0.3.0
 appVersion: 0.2.0-SNAPSHOT
-# Pods that are numbered from 1, and know their number.
+# The chart needs StatefulSet ordinals that start at 1, and the pod-index label.
 kubeVersion: ">=1.28.0-0"

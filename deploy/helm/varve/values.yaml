@@ -1,55 +1,61 @@
 # SPDX-License-Identifier: Apache-2.0
 image:
-  # Where you have pushed what Varve's Dockerfile makes. Required.
+  # The repository that you pushed the image of Varve's Dockerfile to. Required.
   repository: ""
-  # The chart's appVersion unless set.
+  # The image tag. Default: the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
+  # The names of the secrets for pulling the image.
   pullSecrets: []
 
-# Before you lower it, run varve broker remove for the nodes with the highest numbers; otherwise the upgrade fails.
+# The number of nodes. Before you lower it, decommission the nodes with the highest ids with varve broker remove;
+# otherwise the upgrade fails.
 nodes: 3
-# So many of the first nodes vote in a new cluster: 1, 3 or 5. Leave it afterwards; varve quorum changes who votes.
+# The number of voters in a new cluster's metadata quorum: 1, 3 or 5. The nodes with the lowest ids are the voters.
+# Do not change it after the installation; change the voters with varve quorum.
 voters: 3
-# Made of the release's name and namespace unless set. Volumes of another cluster are refused.
+# The cluster id. Default: derived from the release's name and namespace. A node refuses a volume of another cluster.
 clusterId: ""
+# The DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local
 
-# One of the two is required.
+# Set exactly one of secret and open.
 security:
-  # Has ca.crt, node-N.crt and node-N.key of each node, admin (NAME:PASSWORD) and token (for /metrics).
+  # The name of a secret that enables TLS and authentication. It must contain ca.crt, node-N.crt and node-N.key for each
+  # node, admin (NAME:PASSWORD) and token (for /metrics).
   secret: ""
-  # No TLS and no logins: whoever reaches a pod may do everything.
+  # Disables TLS and authentication. Every client that can reach a pod has full access.
   open: false
 
-# Kubernetes does not let a StatefulSet change these.
+# The volume of each node. Kubernetes does not allow changing these values on an existing StatefulSet.
 storage:
   size: 50Gi
   className: ""
 
-# Heap and direct memory follow the limit.
+# The resources of each node. A node sizes its heap and direct memory from the memory limit.
 resources:
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 2Gi}
 
-# Never two nodes on one machine; "preferred" allows it where machines are few.
+# With "required", two nodes never share a machine. With "preferred", they may if there are too few machines.
 antiAffinity: required
 nodeSelector: {}
 tolerations: []
 podAnnotations: {}
 
-# RollingUpdate: the rollout pod replaces outdated pods, each only while the quorum and every minimum ISR hold without it.
+# RollingUpdate: the rollout pod performs a rolling restart. It replaces an outdated pod only while the metadata quorum
+# keeps its majority and every partition keeps min.insync.replicas without that node.
 # OnDelete: there is no rollout pod, and pods change only when you delete them, for example with varve cluster restart.
 updateStrategy: RollingUpdate
 # How long a pod must be ready before the next one is replaced.
 minReadySeconds: 30
 rollout:
-  # Also replace a node that a partition or the quorum can never do without, such as the only replica of a topic.
+  # Also replace a node whose restart always causes downtime, such as the node with the only replica of a partition.
   allowDowntime: false
-  # Default: image.tag. Set it when the nodes run an image that is older than this chart.
+  # The image tag of the rollout pod. Default: image.tag. Set it when the nodes run an image that is older than this chart.
   imageTag: ""
-  # Default: requests of 50m CPU and 192Mi, and a limit of 512Mi.
+  # The resources of the rollout pod. Default: requests of 50m CPU and 192Mi, and a limit of 512Mi.
   resources: {}
 
-# Lines of node.yaml, such as "log.level: debug"; varve node settings lists them.
+# Node settings for node.yaml, such as "log.level: debug". The command varve node settings lists them.
 settings: {}

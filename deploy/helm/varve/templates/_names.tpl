@@ -4,7 +4,7 @@ app.kubernetes.io/name: varve
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
-{{/* What follows a pod's name in its address. */}}
+{{/* The domain that follows a pod's name in its DNS name. */}}
 {{- define "varve.domain" -}}
 {{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
@@ -15,13 +15,13 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 {{- end }}
 
-{{/* The same at every upgrade: 16 bytes in Base64. */}}
+{{/* The cluster id: 16 bytes in Base64. It stays the same across upgrades. */}}
 {{- define "varve.clusterId" -}}
 {{ .Values.clusterId | default (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 16 | b64enc | trimSuffix "==") }}
 {{- end }}
 
 {{- define "varve.repository" -}}
-{{ required "set image.repository to where you have pushed Varve's image" .Values.image.repository }}
+{{ required "set image.repository to the repository that you pushed Varve's image to" .Values.image.repository }}
 {{- end }}
 
 {{/* They differ from the labels of nodes, so that the services and the disruption budget do not select these pods. */}}

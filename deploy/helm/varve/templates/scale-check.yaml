@@ -5,7 +5,7 @@
 {{- fail (printf "the installed chart cannot check whether going from %d to %d nodes is safe: upgrade with nodes=%d first" $replicas (int .Values.nodes) $replicas) }}
 {{- end }}
 # Kubernetes deletes surplus pods at once, so this hook fails an upgrade or a rollback that would delete a node in use.
-# A rollback runs the hooks that were stored with its target, which cannot know how many nodes there will be by then.
+# A rollback runs the hooks that were stored with its target revision, so every revision must include this one.
 apiVersion: batch/v1
 kind: Job
 metadata:

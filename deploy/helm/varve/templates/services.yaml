@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# What clients ask first.
+# The bootstrap address for clients.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +12,7 @@ spec:
     - {name: grpc, port: 7171}
     - {name: kafka, port: 9092}
 ---
-# A name for each node.
+# A headless service, which gives each node a DNS name.
 apiVersion: v1
 kind: Service
 metadata:
@@ -21,7 +21,7 @@ metadata:
   labels: {{- include "varve.labels" . | nindent 4 }}
 spec:
   clusterIP: None
-  # No voter is ready before it has found the others.
+  # Voters must resolve each other's names before any of them can become ready.
   publishNotReadyAddresses: true
   selector: {{- include "varve.labels" . | nindent 4 }}
   ports:

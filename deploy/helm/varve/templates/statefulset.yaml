@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 {{- $secret := .Values.security.secret }}
 {{- if eq (not $secret) (not .Values.security.open) }}
-{{- fail "set either security.secret, for TLS and logins, or security.open=true (docs/kubernetes.md)" }}
+{{- fail "set either security.secret, for TLS and authentication, or security.open=true (docs/kubernetes.md)" }}
 {{- end }}
 {{- if lt (int .Values.nodes) (int .Values.voters) }}
 {{- fail (printf "%d nodes cannot have %d voters: raise nodes, or lower voters" (int .Values.nodes) (int .Values.voters)) }}
 {{- end }}
 {{- if not (regexMatch "^[a-z][-a-z0-9]{0,51}$" .Release.Name) }}
-{{- fail (printf "%s cannot name a service: call the release by up to 52 of a-z, 0-9 and -, a letter first" .Release.Name) }}
+{{- fail (printf "%s cannot name a service: use a release name of up to 52 characters from a-z, 0-9 and -, beginning with a letter" .Release.Name) }}
 {{- end }}
 {{- $host := printf "$(POD).%s" (include "varve.domain" .) }}
 {{- $scheme := ternary "HTTP" "HTTPS" .Values.security.open }}
@@ -20,9 +20,9 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-nodes
   replicas: {{ .Values.nodes }}
-  # A pod's number is its node's.
+  # A pod's ordinal is its node id.
   ordinals: {start: 1}
-  # Voters wait for each other.
+  # Pods start in parallel, because a voter is not ready until the metadata quorum has formed.
   podManagementPolicy: Parallel
   # Kubernetes' own rolling update would stop a node while another one is down. The pod of rollout.yaml replaces the pods.
   updateStrategy: {type: OnDelete}
@@ -38,10 +38,10 @@ spec:
         {{ $name }}: {{ $value | quote }}
         {{- end }}
     spec:
-      # A node hands over what it leads, and gives up after 30 s.
+      # A graceful shutdown transfers partition leadership. It times out after 30 s.
       terminationGracePeriodSeconds: 40
       automountServiceAccountToken: false
-      # Variables of services could be taken for settings.
+      # The environment variables of services could be mistaken for node settings.
       enableServiceLinks: false
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets:
@@ -77,7 +77,7 @@ spec:
           image: "{{ include "varve.repository" . }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           {{- if $secret }}
-          # Links, not copies: a renewed secret counts without a restart.
+          # The certificates are linked, not copied, so that a renewed secret takes effect without a restart.
           command:
             - bash
             - -ec
@@ -99,14 +99,14 @@ spec:
             - {name: VARVE_NODE_PEER_BIND, value: "0.0.0.0:7172"}
             - {name: VARVE_NODE_PEER_ADVERTISED, value: "{{ $host }}:7172"}
             - {name: VARVE_NODE_RAFT_BIND, value: "0.0.0.0:7173"}
-            # The top of a volume is root's, and has lost+found.
+            # The node uses a subdirectory, because the top of a volume belongs to root and contains lost+found.
             - {name: VARVE_NODE_STORAGE_DIRECTORIES, value: /var/lib/varve/data}
             - {name: VARVE_NODE_SECURITY, value: {{ ternary "open" "on" .Values.security.open | quote }}}
             {{- if $secret }}
             - {name: VARVE_NODE_TLS_DIRECTORY, value: /tmp/tls}
             - {name: VARVE_NODE_ADMIN_FILE, value: /etc/varve-secret/admin}
             - {name: VARVE_NODE_HTTP_TOKEN_FILE, value: /etc/varve-secret/token}
-            # For kubectl exec ... varve.
+            # Authenticates the varve command in kubectl exec.
             - {name: VARVE_OWNER, value: /var/lib/varve/data}
             {{- end }}
           ports:
@@ -115,7 +115,7 @@ spec:
             - {name: raft, containerPort: 7173}
             - {name: http, containerPort: 7180}
             - {name: kafka, containerPort: 9092}
-          # A node is alive while it recovers its logs or waits for others, however long that takes.
+          # The liveness check passes while a node recovers its logs or waits for other nodes, however long that takes.
           startupProbe:
             httpGet: {path: /health/live, port: http, scheme: {{ $scheme }}}
             periodSeconds: 2
