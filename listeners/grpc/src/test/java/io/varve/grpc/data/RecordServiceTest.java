@@ -122,7 +122,7 @@ class RecordServiceTest {
             assertThat(stub.read(read).getRecords(0).getValue().toStringUtf8()).isEqualTo("v");
             server.node.isLeaderReachable = false;
             assertThatThrownBy(() -> stub.append(request("w")))
-                    .hasMessageContaining("node 1 could not pass this on to the leader, node 2");
+                    .hasMessageContaining("node 1 could not forward the request to the leader, node 2");
             assertThatThrownBy(() -> stub.read(read)).hasMessageContaining("its address is not known");
             // Not passed on: what this node says by itself.
             assertThat(stub.read(read.toBuilder().setAllowForward(false).build())
