@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "  varve debug dump-records /var/lib/varve --topic orders",
             "  # Copy a topic's records from a node's disk into a running cluster.",
-            "  varve debug dump-records /var/lib/varve --topic orders | varve produce orders -f jsonl"
+            "  varve debug dump-records data -t orders | varve produce orders -f jsonl"
         },
         mixinStandardHelpOptions = true)
 final class DumpRecords implements Callable<Integer> {

@@ -222,7 +222,7 @@ class ChangingVotersTest {
     void shouldRefuseWithASentenceWhatMustNotBe() throws Exception {
         stop(3);
         assertThatThrownBy(() -> change(2, 0)).hasMessageContaining("node 3 cannot be reached");
-        assertThatThrownBy(() -> change(4, 0)).hasMessageContaining("node 4 has no vote");
+        assertThatThrownBy(() -> change(4, 0)).hasMessageContaining("node 4 is not a voter");
         assertThatThrownBy(() -> change(3, 3)).hasMessageContaining("node 3 cannot be reached");
         assertThatThrownBy(() -> change(0, 5)).hasMessageContaining("the address of node 5 is unknown");
         awaitVoters(1, 2);

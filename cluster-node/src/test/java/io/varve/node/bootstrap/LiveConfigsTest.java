@@ -255,7 +255,9 @@ class LiveConfigsTest {
         assertThat(result.getError().getMessage())
                 .contains(
                         "retention.msec", "\"retention.ms\"", "segment.bytes = 5", "1024 to", "min.insync.replicas = 4")
-                .contains("\"cleanup.policy\"", "max.message.bytes = 67108864 is more than this node takes, 8388608")
+                .contains(
+                        "\"cleanup.policy\"",
+                        "max.message.bytes = 67108864 exceeds this node's limit of 8388608 bytes per batch")
                 .doesNotContain("durability");
         assertThat(configs("kept").values()).noneMatch(c -> c.getSource() == ConfigSource.CONFIG_SOURCE_TOPIC);
 
