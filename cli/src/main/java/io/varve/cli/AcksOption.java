@@ -15,7 +15,7 @@ public final class AcksOption implements ITypeConverter<Acks> {
                     ExitStatus.USAGE,
                     "INVALID_REQUIRED_ACKS",
                     "--acks must be 0, 1 or all, not '" + value + "'",
-                    "all (the default) loses nothing, 1 asks the leader only, 0 asks nobody");
+                    "use all (the default) to wait for the in-sync replicas, 1 to wait for the leader only, or 0 not to wait");
         }
     }
 }

@@ -8,8 +8,9 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "completion",
-        description = "Print a completion script for bash or zsh.",
-        footer = {"", "In bash or zsh:  source <(varve completion bash)"})
+        description = "Print a shell completion script for bash or zsh.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  # Enable completion in the current shell.", "  source <(varve completion bash)"})
 final class CompletionCommand implements Callable<Integer> {
     private final Console console;
 

@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 public final class Confirmation {
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not ask.")
+            description = "Do not ask for confirmation. Required when the command does not run in a terminal.")
     private boolean yes;
 
     /**
@@ -22,9 +22,10 @@ public final class Confirmation {
             return true;
         }
         if (!console.canAsk()) {
-            throw CommandFailure.usage(plan + " Nobody is here to be asked.", "add -y to do it");
+            throw CommandFailure.usage(
+                    plan + " This needs confirmation, but there is no terminal.", "add -y to confirm");
         }
-        console.err().print(plan + " Go on? [y/N] ");
+        console.err().print(plan + " Continue? [y/N] ");
         console.err().flush();
         StringBuilder answer = new StringBuilder();
         for (int c = console.in().read(); c != '\n' && c >= 0; c = console.in().read()) {

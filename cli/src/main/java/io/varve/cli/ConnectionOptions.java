@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** How every command that talks to a cluster finds it. Confined to the thread of the command. */
-public final class ConnectionOptions {
+public final class ConnectionOptions implements ConnectionMixin {
     /** The ports of a single node, and of the other two nodes of docker-compose.yml. */
     private static final List<Integer> DEFAULT_PORTS = List.of(7171, 7271, 7371);
 
@@ -35,9 +35,8 @@ public final class ConnectionOptions {
     @Option(
             names = {"-b", "--bootstrap"},
             paramLabel = "HOST:PORT[,...]",
-            description =
-                    "A node of the cluster, or several (default: VARVE_BOOTSTRAP, else that of the profile, else the nodes of varve local that run,"
-                            + " else localhost:7171, 7271 or 7371).")
+            description = "The address of one or more nodes (default: VARVE_BOOTSTRAP, then the profile's address,"
+                    + " then the running local cluster, then localhost:7171, 7271 or 7371).")
     private @Nullable String bootstrap;
 
     private @Nullable String found;
@@ -45,7 +44,7 @@ public final class ConnectionOptions {
     @Option(
             names = "--ca",
             paramLabel = "FILE",
-            description = "The cluster's ca.crt, where its listener has TLS (default: VARVE_CA).")
+            description = "Connect with TLS, and trust the CA certificate in this PEM file (default: VARVE_CA).")
     private @Nullable Path authorities;
 
     @Option(
@@ -53,14 +52,14 @@ public final class ConnectionOptions {
             paramLabel = "TIME",
             converter = Units.Time.class,
             description =
-                    "How long to wait for an answer (default: VARVE_TIMEOUT, else 60s, and less where nothing runs).")
+                    "How long to wait for a response, such as 10s or 5m (default: VARVE_TIMEOUT, then 60s; less if no node is listening).")
     private @Nullable Duration timeout;
 
     @Option(
             names = "--profile",
             paramLabel = "NAME",
             description =
-                    "Cluster and login, as varve profile keeps them (default: VARVE_PROFILE, else the one in use).")
+                    "Use the address and credentials of this profile (default: VARVE_PROFILE, then the profile in use).")
     private @Nullable String profile;
 
     @Mixin
@@ -178,7 +177,9 @@ public final class ConnectionOptions {
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(
                     String.valueOf(e.getMessage()),
-                    isAddressRead ? "give --ca FILE with --user NAME" : "it comes from -b or VARVE_BOOTSTRAP");
+                    isAddressRead
+                            ? "add --ca FILE when you use --user NAME"
+                            : "check the address in -b or VARVE_BOOTSTRAP");
         }
         try {
             findNode(client, console);
@@ -193,8 +194,8 @@ public final class ConnectionOptions {
     public static Optional<Tls> tls(Optional<Path> trusted, Optional<Path> certificate, Optional<Path> key) {
         if (certificate.isPresent() != key.isPresent() || (certificate.isPresent() && trusted.isEmpty())) {
             throw CommandFailure.usage(
-                    "a login by certificate needs all of --cert, --cert-key and --ca",
-                    "varve cert client NAME makes the three files");
+                    "authentication with a client certificate needs all of --cert, --cert-key and --ca",
+                    "create the three files with varve cert client NAME");
         }
         try {
             return trusted.map(ca -> (certificate.isEmpty()
@@ -210,8 +211,8 @@ public final class ConnectionOptions {
             throw CommandFailure.usage(
                     String.valueOf(e.getMessage()),
                     certificate.isPresent()
-                            ? "varve cert client NAME makes the files for --cert, --cert-key and --ca"
-                            : "--ca or VARVE_CA names the cluster's ca.crt, which varve cert ca made, or whoever issues its certificates");
+                            ? "create the files for --cert, --cert-key and --ca with varve cert client NAME"
+                            : "set --ca or VARVE_CA to the cluster's ca.crt, which comes from varve cert ca or from your own CA");
         }
     }
 
@@ -231,7 +232,7 @@ public final class ConnectionOptions {
         CompletableFuture<?> answer = client.admin().serverInfo();
         CompletableFuture<String> hopeless =
                 patient ? new CompletableFuture<>() : Reachability.watch(places, answer::isDone);
-        try (LongWait wait = waitFor("an answer of " + places, console)) {
+        try (LongWait wait = waitFor("a response from " + places, console)) {
             wait.join(answer, () -> {
                 if (hopeless.isDone()) {
                     throw nobody(places, hopeless.join());
@@ -244,15 +245,15 @@ public final class ConnectionOptions {
         return new CommandFailure(
                 ExitStatus.UNAVAILABLE,
                 "NETWORK_EXCEPTION",
-                "no node runs at " + places + ": " + why,
+                "no node is running at " + places + ": " + why,
                 LocalNodes.isStopped(LocalNodes.DEFAULT_DIRECTORY)
-                        ? "varve local up starts the cluster in " + LocalNodes.DEFAULT_DIRECTORY + " again"
-                        : "varve local up starts a cluster on this machine; -b or VARVE_BOOTSTRAP names another one");
+                        ? "restart the cluster in " + LocalNodes.DEFAULT_DIRECTORY + " with varve local up"
+                        : "start a local cluster with varve local up, or select another cluster with -b or VARVE_BOOTSTRAP");
     }
 
     /** Asks something that waits for its answer, on another thread: this one says so if it takes long. */
     public <T> T ask(Console console, Supplier<T> question) {
-        try (LongWait wait = waitFor("the answer", console)) {
+        try (LongWait wait = waitFor("the response", console)) {
             return wait.join(CompletableFuture.supplyAsync(question));
         }
     }

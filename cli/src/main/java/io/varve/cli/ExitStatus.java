@@ -3,29 +3,34 @@ package io.varve.cli;
 
 import io.varve.client.ErrorCode;
 
-/** How a command ends: the exit codes of the command line. Numbers never change, scripts depend on them. */
+/** The exit codes of the command line. Scripts depend on the numbers, so they never change. */
 public enum ExitStatus {
-    OK(0, "OK"),
-    FAILURE(1, "UNKNOWN"),
-    /** The command or the request makes no sense as it is: repeating it does not help. */
-    USAGE(2, "INVALID_ARGUMENT"),
-    NOT_FOUND(3, "NOT_FOUND"),
-    /** Something is there already, taken, or not in the state that the command needs. */
-    CONFLICT(4, "FAILED_PRECONDITION"),
-    DENIED(5, "PERMISSION_DENIED"),
-    /** Nobody answers, or not in time. */
-    UNAVAILABLE(6, "UNAVAILABLE"),
-    /** Some of several items succeeded. */
-    PARTIAL(7, "ABORTED"),
-    /** The command worked, and what it looked at is not well. */
-    UNHEALTHY(10, "FAILED_PRECONDITION");
+    OK(0, "OK", "The command succeeded."),
+    FAILURE(1, "UNKNOWN", "The command failed for a reason that has no code of its own."),
+    USAGE(2, "INVALID_ARGUMENT", "The command line or the request is invalid. Repeating it does not help."),
+    NOT_FOUND(3, "NOT_FOUND", "A topic, group, file or other resource does not exist."),
+    CONFLICT(4, "FAILED_PRECONDITION", "A resource already exists, is in use, or is not in the required state."),
+    DENIED(5, "PERMISSION_DENIED", "Authentication failed, or a permission is missing."),
+    UNAVAILABLE(6, "UNAVAILABLE", "The cluster is unavailable or overloaded, or the request timed out."),
+    PARTIAL(7, "ABORTED", "The command acted on several items, and only some of them succeeded."),
+    UNHEALTHY(
+            10,
+            "FAILED_PRECONDITION",
+            "The command ran, and found that the cluster or the inspected resource is not healthy.");
 
     private final int code;
     private final String rpcCode;
+    private final String meaning;
 
-    ExitStatus(int code, String rpcCode) {
+    ExitStatus(int code, String rpcCode, String meaning) {
         this.code = code;
         this.rpcCode = rpcCode;
+        this.meaning = meaning;
+    }
+
+    /** Returns the description for the command reference. */
+    public String meaning() {
+        return meaning;
     }
 
     public int code() {

@@ -14,8 +14,8 @@ import java.util.concurrent.ExecutionException;
 
 /** The one place where what went wrong becomes what the user reads. Stateless. */
 public final class Failures {
-    private static final String HEALTH = "varve cluster health says what is wrong and what to do";
-    private static final String LONGER = "--timeout or VARVE_TIMEOUT waits longer";
+    private static final String HEALTH = "run varve cluster health to find the cause";
+    private static final String LONGER = "to wait longer, raise --timeout or VARVE_TIMEOUT";
 
     private Failures() {}
 
@@ -36,13 +36,13 @@ public final class Failures {
                     ExitStatus.FAILURE,
                     "OUT_OF_MEMORY",
                     "the command ran out of memory",
-                    "give it more: VARVE_JAVA_OPTS_TOOLS=-Xmx1g");
+                    "raise the heap limit, for example with VARVE_JAVA_OPTS_TOOLS=-Xmx1g");
         }
         return new CommandFailure(
                 ExitStatus.FAILURE,
                 "INTERNAL_ERROR",
-                "a defect in the command: " + thrown,
-                "VARVE_DEBUG=1 shows where");
+                "the command failed with an unexpected exception: " + thrown,
+                "set VARVE_DEBUG=1 to print the stack trace");
     }
 
     /** What to tell about an error inside an answer. */
@@ -62,7 +62,7 @@ public final class Failures {
         metadata.put("outcome", failure.outcome().name());
         String message = String.valueOf(failure.getMessage());
         if (failure.outcome() == Outcome.INDETERMINATE) {
-            message += " (it may have been applied all the same)";
+            message += " (the request may have been applied anyway)";
         }
         return new CommandFailure(
                 ExitStatus.of(failure.code()),

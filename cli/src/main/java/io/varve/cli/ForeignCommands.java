@@ -15,8 +15,8 @@ final class ForeignCommands {
 
     @Command(
             name = "node",
-            description = "Run a node: format, run, settings, recover-quorum.",
-            footer = "varve node --help shows more.")
+            description = "Format, run and recover a node, and list its settings.",
+            footer = "Run `varve node --help` to list the subcommands.")
     static final class Node implements Callable<Integer> {
         @Parameters(hidden = true)
         private List<String> arguments = List.of();
@@ -29,8 +29,8 @@ final class ForeignCommands {
 
     @Command(
             name = "debug",
-            description = "Look into files of a node: verify, list-topics, dump-records, dump-segment.",
-            footer = "varve debug --help shows more.")
+            description = "Verify and dump the files in a node's storage directory.",
+            footer = "Run `varve debug --help` to list the subcommands.")
     static final class Debug implements Callable<Integer> {
         @Parameters(hidden = true)
         private List<String> arguments = List.of();
@@ -46,7 +46,7 @@ final class ForeignCommands {
         return new CommandFailure(
                 ExitStatus.FAILURE,
                 "NO_LAUNCHER",
-                name + " is a program of its own, which only the launcher script can start",
+                name + " is a separate program, which only the launcher script can start",
                 "use ./varve " + name + " " + line);
     }
 }

@@ -7,66 +7,72 @@ import java.util.Optional;
 
 /** What options of Kafka's tools, of kcat and of rpk are called here, for hands that know those. Stateless. */
 final class Habits {
-    private static final String TOPIC = "the topic stands alone: COMMAND TOPIC";
-    private static final String CLUSTER = "-b HOST:PORT names the cluster";
-    private static final String NO_GROUPS = "there are no consumer groups yet; --from says where to begin";
+    private static final String TOPIC = "give the topic as an argument: COMMAND TOPIC";
+    private static final String CLUSTER = "use -b HOST:PORT";
 
     private static final Map<String, String> ANYWHERE = Map.of(
-            "--bootstrap-server", CLUSTER,
-            "--bootstrap-servers", CLUSTER,
-            "--broker-list", CLUSTER,
-            "--brokers", CLUSTER,
-            "-V", "varve --version",
-            "--version", "varve --version",
-            "--timeout-ms", "--timeout 10s");
+            "--bootstrap-server",
+            CLUSTER,
+            "--bootstrap-servers",
+            CLUSTER,
+            "--broker-list",
+            CLUSTER,
+            "--brokers",
+            CLUSTER,
+            "-V",
+            "use varve --version",
+            "--version",
+            "use varve --version",
+            "--timeout-ms",
+            "use --timeout with a unit, such as --timeout 10s");
 
     private static final Map<String, Map<String, String>> BY_COMMAND = Map.of(
             "varve consume",
             Map.ofEntries(
                     Map.entry("-t", TOPIC),
                     Map.entry("--topic", TOPIC),
-                    Map.entry("--from-beginning", "that is where it begins without any option"),
-                    Map.entry("--offset", "--from takes an offset, a time, beginning or end; --tail 5 the last five"),
-                    Map.entry("--max-messages", "-n ends after so many records"),
-                    Map.entry("-c", "-n ends after so many records"),
-                    Map.entry("-e", "it ends at the end of the topic without any option; -F goes on"),
-                    Map.entry("-C", "varve consume TOPIC does that without any option"),
-                    Map.entry("-J", "-o jsonl"),
-                    Map.entry("-K", "-f '%k:%v\\n' prints keys, too"),
-                    Map.entry("--property", "-f says what to print, for example -f '%k %v\\n'"),
-                    Map.entry("-g", NO_GROUPS),
-                    Map.entry("-G", NO_GROUPS),
-                    Map.entry("--group", NO_GROUPS)),
+                    Map.entry("--from-beginning", "omit it: the command starts at the beginning by default"),
+                    Map.entry(
+                            "--offset",
+                            "use --from with an offset, a time, beginning or end, or --tail 5 for the last five records"),
+                    Map.entry("--max-messages", "use -n N to stop after N records"),
+                    Map.entry("-c", "use -n N to stop after N records"),
+                    Map.entry("-e", "omit it: the command stops at the end of the topic unless you add -F"),
+                    Map.entry("-C", "omit it: varve consume TOPIC"),
+                    Map.entry("-J", "use -o jsonl"),
+                    Map.entry("-K", "use -f '%k:%v\\n' to print keys"),
+                    Map.entry("--property", "use -f to choose what is printed, for example -f '%k %v\\n'"),
+                    Map.entry("-G", "use -g GROUP to consume as a member of a consumer group")),
             "varve produce",
             Map.ofEntries(
                     Map.entry("-t", TOPIC),
                     Map.entry("--topic", TOPIC),
-                    Map.entry("-P", "varve produce TOPIC does that without any option"),
-                    Map.entry("-l", "--from-file FILE takes each line as a record"),
-                    Map.entry("-K", "-f '%k:%v\\n' reads keys, too"),
-                    Map.entry("--property", "-f says how to read a record, for example -f '%k:%v\\n'"),
-                    Map.entry("-Z", "--tombstone makes a record without a value"),
-                    Map.entry("-J", "-f jsonl"),
-                    Map.entry("-o", "-f jsonl reads what varve consume -o jsonl prints"),
-                    Map.entry("--output", "-f jsonl reads what varve consume -o jsonl prints"),
-                    Map.entry("--compression-codec", "-z names the codec"),
-                    Map.entry("--request-required-acks", "--acks 0, 1 or all")),
+                    Map.entry("-P", "omit it: varve produce TOPIC"),
+                    Map.entry("-l", "use --from-file FILE to send each line as a record"),
+                    Map.entry("-K", "use -f '%k:%v\\n' to read keys"),
+                    Map.entry("--property", "use -f to describe the input, for example -f '%k:%v\\n'"),
+                    Map.entry("-Z", "use --tombstone to send a record with a null value"),
+                    Map.entry("-J", "use -f jsonl"),
+                    Map.entry("-o", "use -f jsonl to read the output of varve consume -o jsonl"),
+                    Map.entry("--output", "use -f jsonl to read the output of varve consume -o jsonl"),
+                    Map.entry("--compression-codec", "use -z CODEC"),
+                    Map.entry("--request-required-acks", "use --acks with 0, 1 or all")),
             "varve topic",
             Map.of(
-                    "--create", "varve topic create TOPIC",
-                    "--list", "varve topic list",
-                    "--describe", "varve topic describe TOPIC",
-                    "--delete", "varve topic delete TOPIC",
-                    "--alter", "varve topic alter TOPIC --set KEY=VALUE",
-                    "--topic", "the topic stands alone: varve topic describe TOPIC"),
+                    "--create", "use varve topic create TOPIC",
+                    "--list", "use varve topic list",
+                    "--describe", "use varve topic describe TOPIC",
+                    "--delete", "use varve topic delete TOPIC",
+                    "--alter", "use varve topic alter TOPIC --set KEY=VALUE",
+                    "--topic", "give the topic as an argument: varve topic describe TOPIC"),
             "varve topic create",
-            Map.of("--topic", TOPIC, "-t", TOPIC, "--replication-factor", "-r", "--config", "-c KEY=VALUE"),
+            Map.of("--topic", TOPIC, "-t", TOPIC, "--replication-factor", "use -r N", "--config", "use -c KEY=VALUE"),
             "varve",
             Map.of(
-                    "-L", "varve topic list, varve broker list",
-                    "-C", "varve consume TOPIC",
-                    "-P", "varve produce TOPIC",
-                    "-t", "varve consume TOPIC, varve produce TOPIC"));
+                    "-L", "use varve topic list or varve broker list",
+                    "-C", "use varve consume TOPIC",
+                    "-P", "use varve produce TOPIC",
+                    "-t", "use varve consume TOPIC or varve produce TOPIC"));
 
     /** Positions of kcat, where -o is one. */
     private static final List<String> POSITIONS = List.of("beginning", "end", "earliest", "latest", "stored");
@@ -86,10 +92,10 @@ final class Habits {
             return Optional.empty();
         }
         if (value.matches("-\\d+")) {
-            return Optional.of("--tail " + value.substring(1) + " begins so many records before the end");
+            return Optional.of("use --tail " + value.substring(1) + " to start that many records before the end");
         }
         return POSITIONS.contains(value) || value.matches("\\d+|s@.*")
-                ? Optional.of("--from " + value.replace("s@", "@") + " says where to begin")
+                ? Optional.of("use --from " + value.replace("s@", "@") + " to choose where to start")
                 : Optional.empty();
     }
 }

@@ -11,11 +11,18 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-@Command(name = "help", description = "Show the help of a command, as its --help does.")
+@Command(
+        name = "help",
+        description = "Show the help of a command.",
+        footerHeading = "%nExamples:%n",
+        footer = "  varve help topic create")
 final class HelpCommand implements Callable<Integer> {
     private final Console console;
 
-    @Parameters(paramLabel = "COMMAND", arity = "0..*", description = "For example: topic create.")
+    @Parameters(
+            paramLabel = "COMMAND",
+            arity = "0..*",
+            description = "A command and its subcommand, such as topic create (default: list all commands).")
     private List<String> words = List.of();
 
     @Spec

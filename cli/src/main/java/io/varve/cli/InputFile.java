@@ -56,7 +56,7 @@ public final class InputFile {
 
     private static byte[] bytes(Path file) {
         if (Files.isDirectory(file)) {
-            throw CommandFailure.usage(file + " is a directory", "name a file");
+            throw CommandFailure.usage(file + " is a directory", "give the path of a file");
         }
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MAX_BYTES + 1);

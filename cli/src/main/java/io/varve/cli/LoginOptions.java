@@ -19,35 +19,37 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Who a command says it is. Passwords come from a file, a variable or a prompt, never as an argument. Confined to the thread of the command. */
-public final class LoginOptions {
+public final class LoginOptions implements ConnectionMixin {
     @Option(
             names = "--user",
             paramLabel = "NAME",
-            description = "Who you are, where the cluster wants to know (default: VARVE_USER).")
+            description = "Authenticate as this user, with a password (default: VARVE_USER).")
     private @Nullable String user;
 
     @Option(
             names = "--password-file",
             paramLabel = "FILE",
             description =
-                    "Its first line is your password (default: VARVE_PASSWORD_FILE, else VARVE_PASSWORD, else a prompt).")
+                    "Read the password from the first line of this file (default: VARVE_PASSWORD_FILE, then VARVE_PASSWORD, then a prompt).")
     private @Nullable Path passwordFile;
 
     @Option(
             names = "--cert",
             paramLabel = "FILE",
-            description = "Your certificate, in place of --user (default: VARVE_CERT).")
+            description = "Authenticate with this client certificate (mTLS) instead of --user (default: VARVE_CERT).")
     private @Nullable Path certificate;
 
-    @Option(names = "--cert-key", paramLabel = "FILE", description = "Its key (default: VARVE_CERT_KEY).")
+    @Option(
+            names = "--cert-key",
+            paramLabel = "FILE",
+            description = "The private key of the client certificate (default: VARVE_CERT_KEY).")
     private @Nullable Path key;
 
     @Option(
             names = "--owner",
             paramLabel = "DIRECTORY",
-            description =
-                    "Come in through the node whose data directory this is, on this machine, whatever the rules say (default:"
-                            + " VARVE_OWNER).")
+            description = "Connect to the node on this machine that uses this storage directory, and bypass ACLs"
+                    + " (default: VARVE_OWNER).")
     private @Nullable Path owner;
 
     private @Nullable Map<String, String> ownerFile;
@@ -126,8 +128,8 @@ public final class LoginOptions {
         char[] typed = terminal == null ? null : terminal.readPassword("%s: ", prompt);
         if (typed == null || typed.length == 0) {
             throw CommandFailure.usage(
-                    prompt + ": none was given",
-                    "put it into the first line of a file, and its name into " + variable + "_FILE");
+                    prompt + ": no password was given",
+                    "write the password to the first line of a file, and set " + variable + "_FILE to that file");
         }
         return new String(typed);
     }
@@ -136,7 +138,8 @@ public final class LoginOptions {
         try {
             return SecretFile.firstLine(file);
         } catch (IllegalArgumentException e) {
-            throw CommandFailure.usage(String.valueOf(e.getMessage()), "its first line is to have the password");
+            throw CommandFailure.usage(
+                    String.valueOf(e.getMessage()), "write the password to the first line of the file");
         }
     }
 
@@ -146,7 +149,8 @@ public final class LoginOptions {
         }
         boolean isSomebody = user != null || certificate != null || given.test("--profile");
         if (owner != null && isSomebody) {
-            throw CommandFailure.usage("--owner does not go with --user, --cert or --profile", "give one of them");
+            throw CommandFailure.usage(
+                    "--owner cannot be combined with --user, --cert or --profile", "use only one of them");
         }
         Optional<Path> directory = Optional.ofNullable(owner)
                 .or(() -> console.variable("VARVE_OWNER")
@@ -163,8 +167,8 @@ public final class LoginOptions {
             }
         } catch (IOException e) {
             throw CommandFailure.usage(
-                    directory.get() + " has no file \"owner\" that can be read: " + e,
-                    "--owner names the data directory (storage.directory) of a node that runs here, and you must be allowed to read it");
+                    directory.get() + " has no readable file \"owner\": " + e,
+                    "set --owner to the storage directory of a node that is running on this machine, and run the command as a user who can read it");
         }
         ownerFile = found;
         return Optional.of(found);

@@ -9,7 +9,7 @@ public final class OutputOptions {
             names = {"-o", "--output"},
             paramLabel = "table|json",
             defaultValue = "table",
-            description = "Output format: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
+            description = "Print text for people, or JSON for scripts (default: ${DEFAULT-VALUE}).")
     private OutputStyle style = OutputStyle.TABLE;
 
     public boolean json() {

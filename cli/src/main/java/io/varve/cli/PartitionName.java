@@ -31,7 +31,7 @@ public record PartitionName(String topic, OptionalInt partition) {
         return TopicPartition.of(
                 topic,
                 partition.orElseThrow(() -> CommandFailure.usage(
-                        "'" + topic + "' names a topic, and a partition is needed",
+                        "'" + topic + "' is a topic, but a partition is needed",
                         "write TOPIC:PARTITION, for example " + topic + ":0")));
     }
 

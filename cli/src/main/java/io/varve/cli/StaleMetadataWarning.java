@@ -8,7 +8,7 @@ public final class StaleMetadataWarning {
 
     /** For the help of a command that uses this class. */
     public static final String HELP =
-            "Exit code 10: the metadata is stale, because the node has no contact with a quorum.";
+            "The exit code is 10 if the metadata is stale because the node has no contact with the metadata quorum.";
 
     private StaleMetadataWarning() {}
 

@@ -77,6 +77,6 @@ final class UsageMistakes {
     /** Picocli ends a conversion's message with the name of the exception's class in some cases. */
     private static String sentence(ParameterException mistake) {
         String text = String.valueOf(mistake.getMessage());
-        return text.isEmpty() ? "the command line makes no sense" : text;
+        return text.isEmpty() ? "the command line is invalid" : text;
     }
 }

@@ -41,8 +41,7 @@ import picocli.CommandLine.ScopeType;
 @Command(
         name = "varve",
         versionProvider = VersionCommand.Text.class,
-        description = "A replicated commit log.",
-        synopsisSubcommandLabel = "COMMAND",
+        description = "Run, use and administer Varve, a replicated commit log.",
         subcommands = {
             DemoCommand.class,
             LocalCommand.class,
@@ -70,17 +69,21 @@ import picocli.CommandLine.ScopeType;
             CompletionCommand.class,
             HelpCommand.class
         },
+        footerHeading = "%nExamples:%n",
         footer = {
-            "",
-            "First steps:",
+            "  # Watch a three-node cluster survive the loss of a leader.",
             "  varve demo",
+            "  # Start a local cluster, then write and read a record.",
             "  varve local up",
             "  varve topic create hello",
             "  echo world | varve produce hello",
             "  varve consume hello",
             "",
-            "The cluster is where -b or VARVE_BOOTSTRAP says, else that of the profile in use, else the",
-            "running nodes of varve local, else localhost:7171, 7271 or 7371 (docker-compose.yml)."
+            "A command connects to the cluster that -b, --profile or VARVE_BOOTSTRAP selects. Otherwise it uses the"
+                    + " profile in use, then the running local cluster, then localhost:7171, 7271 or 7371 (the ports of"
+                    + " docker-compose.yml).",
+            "",
+            "Run `varve help COMMAND` for a command's options and examples."
         })
 public final class VarveCommand implements Runnable {
     private final Console console;
@@ -101,7 +104,7 @@ public final class VarveCommand implements Runnable {
     @Option(
             names = {"-b", "--bootstrap"},
             paramLabel = "HOST:PORT[,...]",
-            description = "The cluster, for the command that follows.")
+            description = "The address of one or more nodes, for the command that follows.")
     private @Nullable String bootstrap;
 
     @CommandLine.Spec
@@ -153,8 +156,8 @@ public final class VarveCommand implements Runnable {
             StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(given));
         } catch (CharacterCodingException e) {
             throw CommandFailure.usage(
-                    "an argument holds bytes that are not UTF-8",
-                    "varve produce takes any bytes from standard input or --from-file");
+                    "an argument contains bytes that are not valid UTF-8",
+                    "to send arbitrary bytes, pass them to varve produce on standard input or with --from-file");
         } catch (java.io.IOException e) {
             // Not on Linux: nobody can tell.
         }
@@ -165,8 +168,8 @@ public final class VarveCommand implements Runnable {
         if (closed.isByReader()) {
             return ExitStatus.OK.code();
         }
-        CommandFailure failure =
-                new CommandFailure(ExitStatus.FAILURE, "IO_ERROR", "standard output: " + closed.why(), "");
+        CommandFailure failure = new CommandFailure(
+                ExitStatus.FAILURE, "IO_ERROR", "cannot write to standard output: " + closed.why(), "");
         Failures.print(failure, json, console);
         return failure.status().code();
     }
@@ -177,8 +180,7 @@ public final class VarveCommand implements Runnable {
         command.setExpandAtFiles(false);
         command.registerConverter(Path.class, new PathOption(console.environment()));
         command.setCaseInsensitiveEnumValuesAllowed(true);
-        command.setUsageHelpAutoWidth(false);
-        command.setUsageHelpWidth(100);
+        HelpLayout.install(command);
         command.setAbbreviatedOptionsAllowed(false);
         command.setColorScheme(CommandLine.Help.defaultColorScheme(
                 console.takesColour() && console.terminals().contains("1") ? Ansi.ON : Ansi.OFF));

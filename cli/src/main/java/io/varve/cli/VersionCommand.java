@@ -7,7 +7,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(name = "version", description = "Show the version of this command.")
+@Command(
+        name = "version",
+        description = "Show the version of the command line and of Java.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve version", "  varve version -o json"})
 final class VersionCommand implements Callable<Integer> {
     private final Console console;
 

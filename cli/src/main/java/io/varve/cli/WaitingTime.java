@@ -28,7 +28,8 @@ public final class WaitingTime {
                 return new Units.Time().convert(text);
             } catch (TypeConversionException e) {
                 throw CommandFailure.usage(
-                        VARIABLE + " is no time: " + e.getMessage(), "for example " + VARIABLE + "=2m");
+                        VARIABLE + " is not a valid duration: " + e.getMessage(),
+                        "set it to a value such as " + VARIABLE + "=2m");
             }
         });
     }

@@ -23,7 +23,9 @@ public final class WatchOptions {
             fallbackValue = DEFAULT_INTERVAL,
             preprocessor = OnlyAttached.class,
             converter = Units.Time.class,
-            description = "Show it again and again, every " + DEFAULT_INTERVAL + " or as often as said, until Ctrl-C.")
+            description =
+                    "Refresh the output periodically until Ctrl-C. Attach an interval as in --watch=10s (default: "
+                            + DEFAULT_INTERVAL + ").")
     private @Nullable Duration interval;
 
     /** Without {@code --watch} looks once, else until the look says that it was the last by not being OK to go on. */

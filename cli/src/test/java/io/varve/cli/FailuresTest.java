@@ -19,14 +19,14 @@ class FailuresTest {
         CommandFailure failure = Failures.of(
                 new CompletionException(new LeaderNotAvailableException(details("LEADER_NOT_AVAILABLE", ""))));
 
-        assertThat(failure.hint()).startsWith("varve cluster health says what is wrong");
+        assertThat(failure.hint()).startsWith("run varve cluster health to find the cause");
     }
 
     @Test
     void shouldNameTheVariableForMorePatience() {
         assertThat(Failures.of(new NetworkException(details("NETWORK_EXCEPTION", "check that a node runs")))
                         .hint())
-                .isEqualTo("check that a node runs; --timeout or VARVE_TIMEOUT waits longer");
+                .isEqualTo("check that a node runs; to wait longer, raise --timeout or VARVE_TIMEOUT");
         assertThat(Failures.of(new TimeoutException(details("REQUEST_TIMED_OUT", "")))
                         .hint())
                 .contains("varve cluster health", "VARVE_TIMEOUT");

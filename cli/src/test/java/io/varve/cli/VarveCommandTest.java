@@ -36,18 +36,18 @@ class VarveCommandTest {
             broker lst                | 'lst' is not a command of varve broker        | did you mean varve broker list?
             topic alter               | varve topic alter needs TOPIC                 | see varve topic alter --help
             config set topic t        | varve config set needs KEY=VALUE              | see varve config set --help
-            consume -t t              | '-t' is not an option of varve consume        | the topic stands alone: varve consume TOPIC
-            produce --topic=t v       | '--topic' is not an option of varve produce   | the topic stands alone: varve produce TOPIC
-            consume t --from-beginning | '--from-beginning' is not an option of varve consume | that is where it begins without any option
-            consume t -V              | '-V' is not an option of varve consume        | varve --version
-            topic --list              | '--list' is not an option of varve topic      | varve topic list
-            produce t -o jsonl        | '-o' is not an option of varve produce        | -f jsonl reads what varve consume -o jsonl prints
+            consume -t t              | '-t' is not an option of varve consume        | give the topic as an argument: varve consume TOPIC
+            produce --topic=t v       | '--topic' is not an option of varve produce   | give the topic as an argument: varve produce TOPIC
+            consume t --from-beginning | '--from-beginning' is not an option of varve consume | omit it: the command starts at the beginning by default
+            consume t -V              | '-V' is not an option of varve consume        | use varve --version
+            topic --list              | '--list' is not an option of varve topic      | use varve topic list
+            produce t -o jsonl        | '-o' is not an option of varve produce        | use -f jsonl to read the output of varve consume -o jsonl
             help topic craete         | 'craete' is not a command of varve topic      | did you mean varve topic create?
-            produce t --tombstone     | --tombstone needs the key that it deletes     | for example -k order-1 --tombstone
+            produce t --tombstone     | --tombstone needs the key to delete           | add -k KEY, as in -k order-1 --tombstone
             config exlpain            | 'exlpain' is not a command of varve config    | did you mean varve config explain?
             cert node 1 --names a:7171 | 'a:7171' is no name of a host                | names and addresses alone, without a port: log-1.example,10.0.0.1
             cert node 0 --names a     | nodes are numbered from 1 on, but this is 0   | varve broker list has them
-            topic list --ca none.crt  | there is no file none.crt                     | --ca or VARVE_CA names the cluster's ca.crt, which varve cert ca made, or whoever issues its certificates
+            topic list --ca none.crt  | there is no file none.crt                     | set --ca or VARVE_CA to the cluster's ca.crt, which comes from varve cert ca or from your own CA
             local                     | varve local needs a command: up, status, down | see varve local --help
             """)
     void shouldNameTheMistakeAndTheWayOut(String line, String sentence, String hint) {
@@ -61,33 +61,33 @@ class VarveCommandTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             produce t --acks 7              | INVALID_REQUIRED_ACKS | --acks must be 0, 1 or all, not '7'
-            produce t v --from-file x       | USAGE | a VALUE cannot go with --from-file
-            produce t v -f %v               | USAGE | a VALUE cannot go with --format
-            produce t -k k --tombstone v    | USAGE | --tombstone cannot go with a VALUE
-            consume t --tail 5 --from 3     | USAGE | --tail 5 says where to begin, --from too
-            consume t -o -5                 | USAGE | --tail 5 begins so many records before the end
-            consume t -o end                | USAGE | --from end says where to begin
+            produce t v --from-file x       | USAGE | a VALUE cannot be combined with --from-file
+            produce t v -f %v               | USAGE | a VALUE cannot be combined with --format
+            produce t -k k --tombstone v    | USAGE | --tombstone cannot be combined with a VALUE
+            consume t --tail 5 --from 3     | USAGE | --tail 5 cannot be combined with --from
+            consume t -o -5                 | USAGE | use --tail 5 to start that many records before the end
+            consume t -o end                | USAGE | use --from end to choose where to start
             consume t --timeout 10          | USAGE | '10' is not a time: write 500ms, 30s, 5m, 1h30m, 7d or 2w
-            consume t --from -5             | USAGE | --tail 5 begins so many records before the end
+            consume t --from -5             | USAGE | use --tail 5 to start that many records before the end
             consume t --from @1h            | USAGE | @-1h for an hour ago
             produce t -H novalue            | USAGE | the header 'novalue' is not KEY=VALUE
             produce t -f %q                 | USAGE | unknown field %q in an input format
             produce t -z brotli             | USAGE | brotli
             consume t --from yesterday      | USAGE | 'yesterday' is not a position
-            consume t -F --to 5             | USAGE | --follow has no end, --to 5 is one
-            consume t -f %v -o jsonl        | USAGE | --format does not go with --output jsonl
+            consume t -F --to 5             | USAGE | --follow cannot be combined with --to 5
+            consume t -f %v -o jsonl        | USAGE | --format cannot be combined with --output jsonl
             consume t -f %q                 | USAGE | unknown field %q in the format
             topic create t -p many          | USAGE | many
             topic create t --assignment 1,x | USAGE | '1,x' is not an assignment
             topic create t --assignment 1,2 -p 2 | USAGE | --assignment says how many partitions
             partition state t:x             | USAGE | 't:x' is not a partition
-            partition transfer-leader t --to 2 | USAGE | 't' names a topic, and a partition is needed
+            partition transfer-leader t --to 2 | USAGE | 't' is a topic, but a partition is needed
             partition elect-preferred       | USAGE | needs partitions or --all
             partition elect-preferred t:0 --all | USAGE | and not both
             cluster health --watch=soon     | USAGE | 'soon' is not a time
             topic list -r (                 | USAGE | '(' is not a regular expression
             topic list -o xml               | USAGE | xml
-            topic delete t                  | USAGE | Nobody is here to be asked
+            topic delete t                  | USAGE | This needs confirmation, but there is no terminal
             topic alter t                   | USAGE | nothing is to be changed
             topic alter t --set retention.ms | USAGE | 'retention.ms' is not KEY=VALUE
             topic alter t --set a=1 --set a=2 | USAGE | a is set twice
@@ -164,7 +164,7 @@ class VarveCommandTest {
         CommandRun run = CommandRun.of();
 
         assertThat(run.exitCode()).isZero();
-        assertThat(run.out()).contains("Usage: varve", "First steps:");
+        assertThat(run.out()).contains("Usage: varve", "Examples:", "varve local up");
     }
 
     @ParameterizedTest
@@ -257,8 +257,9 @@ class VarveCommandTest {
         CommandRun run = CommandRun.of("topic", "list", "-b", "127.0.0.1:" + port);
 
         assertThat(run.err())
-                .contains("error: NETWORK_EXCEPTION: no node runs at 127.0.0.1:" + port + ": connection refused\n")
-                .contains("hint: varve local up");
+                .contains(
+                        "error: NETWORK_EXCEPTION: no node is running at 127.0.0.1:" + port + ": connection refused\n")
+                .contains("hint: start a local cluster with varve local up");
         assertThat(run.exitCode()).isEqualTo(ExitStatus.UNAVAILABLE.code());
     }
 
@@ -269,11 +270,11 @@ class VarveCommandTest {
 
             CommandRun run = CommandRun.with(Map.of("VARVE_TIMEOUT", "300ms"), "topic", "list", "-b", address);
 
-            assertThat(run.err()).contains(address + " within 300 ms").contains("VARVE_TIMEOUT waits longer");
+            assertThat(run.err()).contains(address + " within 300 ms").contains("raise --timeout or VARVE_TIMEOUT");
         }
         assertThat(CommandRun.with(Map.of("VARVE_TIMEOUT", "soon"), "topic", "list")
                         .err())
-                .startsWith("error: USAGE: VARVE_TIMEOUT is no time: 'soon'");
+                .startsWith("error: USAGE: VARVE_TIMEOUT is not a valid duration: 'soon'");
     }
 
     @Test

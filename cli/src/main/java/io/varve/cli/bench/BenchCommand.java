@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "bench",
-        description = "Measure a cluster with generated load.",
+        description = "Benchmark a cluster with generated load.",
         subcommands = {BenchProduce.class, BenchConsume.class})
 public final class BenchCommand implements Callable<Integer> {
     @Spec

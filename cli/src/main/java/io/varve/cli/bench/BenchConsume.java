@@ -27,7 +27,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-@Command(name = "consume", description = "Read a topic from its beginning, and report throughput and processor time.")
+@Command(
+        name = "consume",
+        description = "Read a topic from the beginning, and report throughput and CPU time.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve bench consume", "  varve bench consume --topic orders --records 100k -o json"})
 final class BenchConsume implements Callable<Integer> {
     private static final Duration POLL = Duration.ofMillis(500);
     private static final Duration FAREWELL = Duration.ofSeconds(5);
@@ -48,14 +52,14 @@ final class BenchConsume implements Callable<Integer> {
             names = "--topic",
             paramLabel = "TOPIC",
             defaultValue = "bench",
-            description = "Topic (default: ${DEFAULT-VALUE}).")
+            description = "The topic to read (default: ${DEFAULT-VALUE}).")
     private String topic = "bench";
 
     @Option(
             names = "--records",
             paramLabel = "N",
             converter = Units.Count.class,
-            description = "Records to read (default: all there are).")
+            description = "The number of records to read, such as 100k (default: all).")
     private long records = Long.MAX_VALUE;
 
     @Option(
@@ -63,7 +67,7 @@ final class BenchConsume implements Callable<Integer> {
             paramLabel = "N",
             defaultValue = "0",
             converter = Units.Count.class,
-            description = "Records read before that are not measured (default: ${DEFAULT-VALUE}).")
+            description = "The number of records to read before the measurement starts (default: ${DEFAULT-VALUE}).")
     private long warmup;
 
     @Option(
@@ -71,7 +75,7 @@ final class BenchConsume implements Callable<Integer> {
             paramLabel = "SIZE",
             defaultValue = "8MiB",
             converter = Units.ByteSize.class,
-            description = "Bytes that the node may send ahead (default: ${DEFAULT-VALUE}).")
+            description = "How much data a node may send ahead of the consumer (default: ${DEFAULT-VALUE}).")
     private long prefetch = 8 << 20;
 
     BenchConsume(Console console) {
@@ -95,8 +99,8 @@ final class BenchConsume implements Callable<Integer> {
                 throw new CommandFailure(
                         ExitStatus.CONFLICT,
                         "TOPIC_EMPTY",
-                        "topic " + topic + " holds no records",
-                        "varve bench produce --topic " + topic + " fills it");
+                        "topic " + topic + " has no records",
+                        "fill it with varve bench produce --topic " + topic);
             }
             List<TopicPartition> partitions = described.partitions().stream()
                     .map(partition -> new TopicPartition(topic, partition.partition()))
@@ -156,11 +160,11 @@ final class BenchConsume implements Callable<Integer> {
                 throw new CommandFailure(
                         ExitStatus.UNAVAILABLE,
                         "REQUEST_TIMED_OUT",
-                        "no record of " + topic + " for "
+                        "received no record from " + topic + " for "
                                 + Units.seconds(connection.timeout(console).toMillis() / 1e3) + ", after " + read
                                 + " of "
                                 + wanted,
-                        "is the node up?");
+                        "check the nodes with varve cluster health");
             }
         }
         return Throughput.since(startNanos, read, bytes);

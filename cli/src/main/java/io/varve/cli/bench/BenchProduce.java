@@ -27,9 +27,15 @@ import picocli.CommandLine.Option;
 @Command(
         name = "produce",
         description = {
-            "Produce random records as fast as they are taken, and report throughput, latency and processor time.",
-            "Latency runs from the send to the acknowledgement. Without --rate it is mostly the wait in the producer's"
-                    + " own buffer.",
+            "Produce random records, and report throughput, latency and CPU time.",
+            "Latency is the time from the send to the acknowledgement. Without --rate, records are sent as fast as the cluster accepts them, so most of the latency is"
+                    + " time spent in the producer's buffer. CPU time is reported in seconds per GB, for the client and for the nodes.",
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve bench produce --records 100k --size 1KiB",
+            "  # Measure latency at a fixed rate.",
+            "  varve bench produce --records 30k --rate 1k --size 100"
         })
 final class BenchProduce implements Callable<Integer> {
     private static final int MAX_KEYS = 1_000_000;
@@ -52,35 +58,37 @@ final class BenchProduce implements Callable<Integer> {
             names = "--topic",
             paramLabel = "TOPIC",
             defaultValue = "bench",
-            description = "Topic; made if it is not there (default: ${DEFAULT-VALUE}).")
+            description = "The topic to write to. It is created if it does not exist (default: ${DEFAULT-VALUE}).")
     private String topic = "bench";
 
     @Option(
             names = "--partitions",
             paramLabel = "N",
             defaultValue = "1",
-            description = "Partitions of a topic that is made (default: ${DEFAULT-VALUE}).")
+            description = "The number of partitions, if the topic is created (default: ${DEFAULT-VALUE}).")
     private int partitions = 1;
 
     @Option(
             names = "--replicas",
             paramLabel = "N",
             defaultValue = "0",
-            description = "Replicas of a topic that is made; 0 is the cluster's default (default: ${DEFAULT-VALUE}).")
+            description =
+                    "The replication factor, if the topic is created; 0 uses the cluster's default (default: ${DEFAULT-VALUE}).")
     private int replicas;
 
     @Option(
             names = "--durability",
             paramLabel = "flushed|written",
             defaultValue = "flushed",
-            description = "Durability of a topic that is made (default: ${DEFAULT-VALUE}).")
+            description =
+                    "The durability config, if the topic is created: acknowledge after fdatasync (flushed), or from the page cache (written) (default: ${DEFAULT-VALUE}).")
     private String durability = "flushed";
 
     @Option(
             names = "--producers",
             paramLabel = "N",
             defaultValue = "1",
-            description = "Producers, each with a connection of its own (default: ${DEFAULT-VALUE}).")
+            description = "The number of producers, each with its own connection (default: ${DEFAULT-VALUE}).")
     private int producers = 1;
 
     /** What each producer does. */
@@ -90,7 +98,8 @@ final class BenchProduce implements Callable<Integer> {
                 paramLabel = "N",
                 defaultValue = "1m",
                 converter = Units.Count.class,
-                description = "Records in all (default: ${DEFAULT-VALUE}).")
+                description =
+                        "The total number of records, such as 500 or 100k (default: ${DEFAULT-VALUE}, one million).")
         long records = 1_000_000;
 
         @Option(
@@ -98,7 +107,8 @@ final class BenchProduce implements Callable<Integer> {
                 paramLabel = "N",
                 defaultValue = "0",
                 converter = Units.Count.class,
-                description = "Records sent before that are not measured (default: ${DEFAULT-VALUE}).")
+                description =
+                        "The number of records to send before the measurement starts (default: ${DEFAULT-VALUE}).")
         long warmup;
 
         @Option(
@@ -106,7 +116,7 @@ final class BenchProduce implements Callable<Integer> {
                 paramLabel = "SIZE",
                 defaultValue = "1KiB",
                 converter = Units.ByteSize.class,
-                description = "Size of a value (default: ${DEFAULT-VALUE}).")
+                description = "The size of each value, such as 100 (bytes) or 4KiB (default: ${DEFAULT-VALUE}).")
         long size = 1024;
 
         @Option(
@@ -115,7 +125,7 @@ final class BenchProduce implements Callable<Integer> {
                 defaultValue = "0",
                 converter = Units.Count.class,
                 description =
-                        "Different keys of 16 bytes, at most 1m; 0 for records without (default: ${DEFAULT-VALUE}).")
+                        "The number of distinct 16-byte keys, up to 1m; 0 sends records without keys (default: ${DEFAULT-VALUE}).")
         long keys;
 
         @Option(
@@ -123,7 +133,8 @@ final class BenchProduce implements Callable<Integer> {
                 paramLabel = "N",
                 defaultValue = "0",
                 converter = Units.Count.class,
-                description = "Records per second in all; 0 is as fast as possible (default: ${DEFAULT-VALUE}).")
+                description =
+                        "The total number of records per second; 0 sends as fast as possible (default: ${DEFAULT-VALUE}).")
         long rate;
 
         @Option(
@@ -131,7 +142,7 @@ final class BenchProduce implements Callable<Integer> {
                 paramLabel = "SIZE",
                 defaultValue = "64KiB",
                 converter = Units.ByteSize.class,
-                description = "Size at which a batch is sent (default: ${DEFAULT-VALUE}).")
+                description = "The size at which a batch is sent (default: ${DEFAULT-VALUE}).")
         long batchSize = 64 << 10;
 
         @Option(
@@ -139,7 +150,7 @@ final class BenchProduce implements Callable<Integer> {
                 paramLabel = "TIME",
                 defaultValue = "2ms",
                 converter = Units.Time.class,
-                description = "How long a batch waits for more (default: ${DEFAULT-VALUE}).")
+                description = "How long a batch waits for more records (default: ${DEFAULT-VALUE}).")
         Duration linger = Duration.ofMillis(2);
 
         @Option(
@@ -147,7 +158,8 @@ final class BenchProduce implements Callable<Integer> {
                 paramLabel = "SIZE",
                 defaultValue = "8MiB",
                 converter = Units.ByteSize.class,
-                description = "Bytes under way per producer (default: ${DEFAULT-VALUE}).")
+                description =
+                        "Each producer's buffer for records that are queued or in flight (default: ${DEFAULT-VALUE}).")
         long buffer = 8 << 20;
 
         @Option(
@@ -155,14 +167,15 @@ final class BenchProduce implements Callable<Integer> {
                 paramLabel = "0|1|all",
                 defaultValue = "all",
                 converter = AcksOption.class,
-                description = "Who must have a record before it counts (default: ${DEFAULT-VALUE}).")
+                description =
+                        "Wait for no acknowledgement (0), for the leader (1), or for the in-sync replicas (default: ${DEFAULT-VALUE}).")
         Acks acks = Acks.ALL;
 
         @Option(
                 names = {"-z", "--compression"},
                 paramLabel = "CODEC",
                 defaultValue = "none",
-                description = "none, gzip, snappy, lz4 or zstd (default: ${DEFAULT-VALUE}).")
+                description = "The compression codec: none, gzip, snappy, lz4 or zstd (default: ${DEFAULT-VALUE}).")
         Codec codec = Codec.NONE;
     }
 
@@ -174,18 +187,18 @@ final class BenchProduce implements Callable<Integer> {
     public Integer call() throws InterruptedException {
         if (producers < 1 || load.records < producers || load.size < 1) {
             throw CommandFailure.usage(
-                    "bench needs at least one producer, one record for each, and one byte per record",
+                    "the benchmark needs at least one producer, one record per producer, and one byte per record",
                     "see varve bench produce --help");
         }
         long room = Runtime.getRuntime().maxMemory() / 3; // the rest is for what carries them
         if (load.buffer > room / producers) {
             throw CommandFailure.usage(
                     "--producers times --buffer is " + producers + " times " + load.buffer
-                            + " bytes, and this command has " + room + " for them",
-                    "give --buffer=" + room / producers + " or less");
+                            + " bytes, but this command has only " + room + " bytes for buffers",
+                    "use --buffer=" + room / producers + " or less");
         }
         if (load.keys > MAX_KEYS) {
-            throw CommandFailure.usage("--keys is " + load.keys + ", at most " + MAX_KEYS + " are kept", "give fewer");
+            throw CommandFailure.usage("--keys must be at most " + MAX_KEYS + ", not " + load.keys, "use fewer keys");
         }
         List<VarveClient> clients = new ArrayList<>();
         try {

@@ -27,14 +27,16 @@ final class CpuMeter {
                 names = "--dir",
                 paramLabel = "DIR",
                 defaultValue = LocalNodes.DEFAULT,
-                description = "The local cluster whose nodes are measured too (default: ${DEFAULT-VALUE}).")
+                description =
+                        "The directory of the local cluster whose nodes' CPU time is measured (default: ${DEFAULT-VALUE}).")
         private Path directory = LocalNodes.DEFAULT_DIRECTORY;
 
         @Option(
                 names = "--node-pid",
                 paramLabel = "PID",
                 split = ",",
-                description = "The processes of the nodes to measure too.")
+                description =
+                        "Measure the CPU time of these node processes on this machine (default: the nodes of --dir).")
         private List<Long> pids = List.of();
 
         List<Long> pids(String bootstrap) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Load from the command line, and what it cost. Asks {@code io.varve.cli.local} which process is the node; knows nothing
- * else of the other packages.
+ * {@code varve bench}: generates load and reports throughput, latency and CPU time. It uses {@code io.varve.cli.local} to
+ * find the node processes whose CPU time is measured.
  */
 @NullMarked
 package io.varve.cli.bench;

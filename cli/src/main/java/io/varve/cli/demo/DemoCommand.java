@@ -19,10 +19,16 @@ import picocli.CommandLine.Option;
 @Command(
         name = "demo",
         description = {
-            "Start three nodes of its own, write records and read them as a group of two, kill a leader and a reader, and check"
-                    + " that every acknowledged record was read and is in each replica's log once.",
-            "Touches no other cluster. Exit code 0 if nothing is missing and no send failed; then nothing is left behind,"
-                    + " else everything that tells why.",
+            "Kill a leader under load and check that no record is lost.",
+            "The demo starts three temporary nodes, produces records, and reads them with a consumer group of two members. It kills a leader and a consumer,"
+                    + " restarts the node, and checks that every acknowledged record was read and is in each replica's log exactly once. It touches no other cluster.",
+            "The exit code is 0 if no record is missing and no send failed, and the temporary files are then deleted. Otherwise they are kept for diagnosis.",
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve demo",
+            "  # Send the lines of a file, and keep the nodes' directories.",
+            "  varve demo --input /var/log/syslog --keep"
         })
 public final class DemoCommand implements Callable<Integer> {
     private static final int DEFAULT_RECORDS = 20_000;
@@ -31,7 +37,10 @@ public final class DemoCommand implements Callable<Integer> {
 
     private final Console console;
 
-    @Option(names = "--input", paramLabel = "FILE", description = "Send the lines of this file instead of made events.")
+    @Option(
+            names = "--input",
+            paramLabel = "FILE",
+            description = "Send the lines of this file (default: generated events).")
     private @Nullable Path input;
 
     @Option(
@@ -39,10 +48,12 @@ public final class DemoCommand implements Callable<Integer> {
             paramLabel = "N",
             converter = Units.Count.class,
             description =
-                    "How many records to send (default: 20k, or the lines of the file; more than it has begin again).")
+                    "The number of records to send, 1 to 5m. A file with fewer lines is repeated (default: 20k, or the number of lines in the file).")
     private @Nullable Long records;
 
-    @Option(names = "--keep", description = "Keep the nodes' directories and a ledger of all records, and say where.")
+    @Option(
+            names = "--keep",
+            description = "Keep the nodes' directories and a ledger of all records, and print their location.")
     private boolean keep;
 
     DemoCommand(Console console) {
@@ -107,13 +118,13 @@ public final class DemoCommand implements Callable<Integer> {
     private int count() throws IOException {
         long lines = input == null ? DEFAULT_RECORDS : RecordValues.countLines(input);
         if (lines == 0) {
-            throw CommandFailure.usage(input + " has no lines", "leave --input away for made events");
+            throw CommandFailure.usage(input + " has no lines", "omit --input to send generated events");
         }
         long wanted = records == null ? Math.min(lines, MAX_RECORDS) : records;
         if (wanted < 1 || wanted > MAX_RECORDS) {
             throw CommandFailure.usage(
                     "--records must be from 1 to " + Units.grouped(MAX_RECORDS) + ", not " + Units.grouped(wanted),
-                    "leave it away for " + Units.grouped(DEFAULT_RECORDS));
+                    "omit it to send " + Units.grouped(DEFAULT_RECORDS) + " records");
         }
         return (int) wanted;
     }

@@ -64,9 +64,9 @@ final class DemoRun {
     boolean run(RecordValues values) throws IOException {
         try {
             startSeconds = cluster.start(START_LIMIT, SETTINGS);
-            display.event("three nodes take part " + Units.seconds(startSeconds) + " after the first was started");
+            display.event("three nodes are ready " + Units.seconds(startSeconds) + " after the first was started");
             String topicId = produceAndConsume(values);
-            display.event("stopping the nodes, to look into their logs");
+            display.event("stopping the nodes to check their logs");
             cluster.stop(STEP_LIMIT);
             Map<String, Comparison> found = new TreeMap<>();
             for (int node : cluster.nodeIds()) {
@@ -106,7 +106,7 @@ final class DemoRun {
                     .join()
                     .topicId();
             double perSecond = perSecond();
-            display.event("topic %s: %d partitions, %d replicas; sending %s records with acks=all, %s a second"
+            display.event("topic %s: %d partitions, %d replicas; sending %s records with acks=all, %s per second"
                     .formatted(
                             TOPIC,
                             PARTITIONS,
@@ -139,45 +139,45 @@ final class DemoRun {
         Takeover takeover;
         try (DemoTopic before = new DemoTopic(cluster.bootstrap(), TOPIC)) {
             await("all partitions have leaders", STEP_LIMIT, () -> before.isWhole(PARTITIONS));
-            await("two readers share the partitions", STEP_LIMIT, () -> read.isShared(before));
+            await("two consumers share the partitions", STEP_LIMIT, () -> read.isShared(before));
             List<PartitionListing> partitions = before.lastSeen();
             victim = partitions.get(busiest).leader();
             takeover = new Takeover(cluster, display, pauses, partitions, victim);
             boolean controller = before.controller() == victim;
             load.goOn();
-            await("both readers are at work", STEP_LIMIT, () -> read.isAtWork() || load.hasEnded());
+            await("both consumers receive records", STEP_LIMIT, () -> read.isAtWork() || load.hasEnded());
             read.killOne();
             takeover.kill(busiest, controller);
         }
         try (DemoTopic survivors = new DemoTopic(cluster.bootstrapWithout(victim), TOPIC)) {
-            await("others take over", STEP_LIMIT, () -> {
+            await("other replicas become leaders", STEP_LIMIT, () -> {
                 takeover.look(survivors.partitions());
                 read.look(survivors);
                 return takeover.isComplete() || (takeover.hasLeaders() && load.hasEnded());
             });
-            await("the node was missed", STEP_LIMIT, () -> takeover.millisSinceKill() > DEAD_MILLIS);
+            await("the node has been down long enough", STEP_LIMIT, () -> takeover.millisSinceKill() > DEAD_MILLIS);
             display.event("starting node " + victim + " again");
             long began = System.nanoTime();
             cluster.restart(victim);
-            await("node " + victim + " is back", START_LIMIT, () -> {
+            await("node " + victim + " is ready", START_LIMIT, () -> {
                 read.look(survivors);
                 return cluster.isReady(victim);
             });
-            display.event("node " + victim + " takes part again after " + since(began));
+            display.event("node " + victim + " is ready again after " + since(began));
             await("all replicas are in sync", STEP_LIMIT, () -> {
                 read.look(survivors);
                 return survivors.isWhole(PARTITIONS);
             });
             display.event("all " + REPLICAS + " replicas of all partitions are in sync again after " + since(began));
-            await("the other reader takes over", STEP_LIMIT, () -> {
+            await("the other consumer takes over", STEP_LIMIT, () -> {
                 read.look(survivors);
                 return read.hasTakenOver();
             });
-            await("every record has its outcome", LOAD_LIMIT, load::hasEnded);
+            await("every send has completed", LOAD_LIMIT, load::hasEnded);
             await("every record is read", STEP_LIMIT, () -> survivors.isRead(ReadingGroup.NAME, PARTITIONS));
             read.end();
-            await("the readers have ended", STEP_LIMIT, read::hasEnded);
-            display.event("everything is read that was acknowledged");
+            await("the consumers have stopped", STEP_LIMIT, read::hasEnded);
+            display.event("the group has read every acknowledged record");
         }
     }
 
@@ -192,8 +192,8 @@ final class DemoRun {
                 throw new CommandFailure(
                         ExitStatus.UNAVAILABLE,
                         "REQUEST_TIMED_OUT",
-                        "waited " + Units.span(limit.toMillis()) + " in vain until " + what,
-                        "the nodes' logs are in " + cluster.root());
+                        "timed out after " + Units.span(limit.toMillis()) + " while waiting until " + what,
+                        "see the nodes' logs in " + cluster.root());
             }
             display.progress(ledger, read, pauses);
             LockSupport.parkNanos(TICK_NANOS);

@@ -82,7 +82,7 @@ final class ReadingGroup {
         if (takenOver) {
             TreeSet<Integer> gained = new TreeSet<>();
             shares.forEach((member, partitions) -> gained.addAll(now.containsKey(member) ? List.of() : partitions));
-            display.event("the other reader goes on with partitions "
+            display.event("the other consumer takes over partitions "
                     + gained.toString().replaceAll("[\\[\\]]", "") + " after "
                     + Display.span((System.nanoTime() - killedNanos) / 1_000_000));
         }
@@ -127,7 +127,7 @@ final class ReadingGroup {
                         "READER_STOPPED",
                         "a member of group " + NAME + " stopped before everything was read: "
                                 + (reader.trouble().isEmpty() ? lastWords() : reader.trouble()),
-                        "all that it said is in " + cluster.consumerLog());
+                        "see the consumers' log, " + cluster.consumerLog());
             }
         }
     }
@@ -136,9 +136,9 @@ final class ReadingGroup {
     private String lastWords() {
         try {
             List<String> lines = Files.readAllLines(cluster.consumerLog());
-            return lines.isEmpty() ? "it said nothing" : lines.get(lines.size() - 1);
+            return lines.isEmpty() ? "its log is empty" : lines.get(lines.size() - 1);
         } catch (IOException e) {
-            return "what it said cannot be read: " + e.getMessage();
+            return "its log cannot be read: " + e.getMessage();
         }
     }
 }

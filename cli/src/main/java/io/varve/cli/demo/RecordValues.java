@@ -45,7 +45,7 @@ interface RecordValues extends AutoCloseable {
             throw new CommandFailure(
                     ExitStatus.NOT_FOUND,
                     "NO_SUCH_FILE",
-                    "there is no file " + file + " that could be read",
+                    "there is no readable file " + file,
                     "the path is relative to " + Path.of("").toAbsolutePath());
         }
         long lines = 0;

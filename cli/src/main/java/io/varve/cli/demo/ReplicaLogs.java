@@ -36,9 +36,9 @@ final class ReplicaLogs {
                 throw new CommandFailure(
                         ExitStatus.FAILURE,
                         "LOG_UNREADABLE",
-                        "the log of node " + node + " could not be read whole",
-                        "varve debug verify " + cluster.root().resolve("node-" + node + "/data")
-                                + " says what is wrong");
+                        "the log of node " + node + " could not be read completely",
+                        "find the damage with varve debug verify "
+                                + cluster.root().resolve("node-" + node + "/data"));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -34,10 +34,10 @@ final class Takeover {
     }
 
     void kill(int busiest, boolean controller) {
-        display.event("kill -9 of one of two readers, and of node " + victim + ": it leads "
+        display.event("kill -9 of one of two consumers, and of node " + victim + ": it leads "
                 + (leaderless.size() == 1 ? "partition " : "partitions ")
                 + leaderless.stream().map(String::valueOf).collect(Collectors.joining(", "))
-                + (leaderless.size() == 1 ? "" : ", of all partitions " + busiest + " is the busiest")
+                + (leaderless.size() == 1 ? "" : " (" + busiest + " is the topic's busiest)")
                 + (controller ? ", and is the active controller" : ""));
         killedNanos = System.nanoTime();
         pauses.killed(killedNanos);

@@ -33,7 +33,7 @@ record Verdict(
                 console,
                 "read again",
                 Units.grouped(read.duplicated())
-                        + (read.duplicated() == 0 ? "" : ", not committed when their reader was killed"));
+                        + (read.duplicated() == 0 ? "" : ", not committed when their consumer was killed"));
         line(console, "lost", Units.grouped(lost));
         line(console, "duplicated", Units.grouped(duplicated));
         line(
@@ -65,7 +65,7 @@ record Verdict(
                             + " records were not acknowledged");
         }
         if (!read.isComplete()) {
-            console.err().println("error: LOG_DIFFERS: what was read: " + read.wrongs());
+            console.err().println("error: LOG_DIFFERS: the records that the group read: " + read.wrongs());
         }
         replicas.forEach((name, replica) -> {
             if (!replica.isClean()) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * {@code varve demo}: a cluster of its own, a leader killed under load, and a ledger that says whether anything is missing.
+ * {@code varve demo}: starts a temporary cluster, kills a leader and a consumer under load, and compares what was read
+ * and what each replica stored with a ledger of the acknowledged records.
  */
 @NullMarked
 package io.varve.cli.demo;

@@ -2,6 +2,7 @@
 package io.varve.cli.kubernetes;
 
 import io.varve.cli.CommandFailure;
+import io.varve.cli.ConnectionMixin;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.client.VarveClient;
@@ -14,8 +15,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The usual connection options, and the login that the chart's secret holds. Confined to the thread of the command. */
-final class AdminConnection {
-    private static final String HINT = "its first line must be NAME:PASSWORD";
+final class AdminConnection implements ConnectionMixin {
+    private static final String HINT = "write NAME:PASSWORD to the first line of the file";
 
     @Mixin
     private ConnectionOptions connection = new ConnectionOptions();
@@ -23,7 +24,8 @@ final class AdminConnection {
     @Option(
             names = "--admin-file",
             paramLabel = "FILE",
-            description = "Log in with the NAME:PASSWORD in this file, which has the format of a node's admin.file.")
+            description =
+                    "Authenticate with the NAME:PASSWORD in this file, which has the format of a node's admin.file.")
     private @Nullable Path adminFile;
 
     /** Reads the file for each client, so that a changed secret takes effect. */

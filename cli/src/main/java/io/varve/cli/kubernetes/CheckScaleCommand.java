@@ -15,7 +15,12 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "check-scale",
-        description = "Fail if scaling a StatefulSet down would delete a node that still has replicas or a vote.")
+        description = {
+            "Check that a StatefulSet can be scaled down safely.",
+            "The command fails if scaling down would delete a node that is a voter or still hosts replicas. It runs in a pod of the Helm chart."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = "  varve kubernetes check-scale events 3 -b events:7171")
 final class CheckScaleCommand implements Callable<Integer> {
     private final Console console;
 
@@ -28,7 +33,7 @@ final class CheckScaleCommand implements Callable<Integer> {
             description = "The name of the StatefulSet, in the namespace of this pod.")
     private String name = "";
 
-    @Parameters(index = "1", paramLabel = "NODES", description = "The number of nodes that are to remain.")
+    @Parameters(index = "1", paramLabel = "NODES", description = "The number of nodes that will remain.")
     private int remaining;
 
     CheckScaleCommand(Console console) {
@@ -62,13 +67,13 @@ final class CheckScaleCommand implements Callable<Integer> {
                 throw new CommandFailure(
                         ExitStatus.CONFLICT,
                         "NODE_IN_USE",
-                        "going from %d to %d nodes would stop node %d, which has %d replicas%s"
+                        "going from %d to %d nodes would stop node %d, which hosts %d replicas%s"
                                 .formatted(
                                         replicas,
                                         remaining,
                                         id,
                                         node.getReplicas(),
-                                        node.getVoter() ? " and a vote" : ""),
+                                        node.getVoter() ? " and is a voter" : ""),
                         "first run " + (node.getVoter() ? "varve quorum remove " + id + " and " : "")
                                 + "varve broker remove " + id);
             }

@@ -67,8 +67,8 @@ final class KubernetesApi {
 
     private static CommandFailure outsidePod(String why) {
         return CommandFailure.usage(
-                "this command runs in a pod of the Helm chart, but " + why,
-                "elsewhere, restart the nodes with varve cluster restart");
+                "this command must run in a pod of the Helm chart, but " + why,
+                "outside Kubernetes, do a rolling restart with varve cluster restart");
     }
 
     private static SSLContext trusting(Path file) throws IOException, GeneralSecurityException {

@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "kubernetes",
-        description = "Keep a cluster available during Helm upgrades. The chart runs these commands.",
+        description = "Keep a cluster available during Helm upgrades. The Helm chart runs these commands.",
         subcommands = {RolloutCommand.class, CheckScaleCommand.class})
 public final class KubernetesCommand implements Callable<Integer> {
     @Spec

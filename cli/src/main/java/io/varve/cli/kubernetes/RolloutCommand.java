@@ -29,9 +29,12 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "rollout",
         description = {
-            "Replace the outdated pods of a StatefulSet, one at a time, whenever its template changes.",
-            "A node is stopped only while the metadata quorum and every partition's minimum ISR hold without it."
-        })
+            "Do a rolling restart of a StatefulSet whenever its template changes.",
+            "The command replaces outdated pods one at a time. It stops a node only if the metadata quorum keeps its majority and every partition keeps its minimum ISR"
+                    + " without that node. It runs in a pod of the Helm chart until it is stopped."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = "  varve kubernetes rollout events -b events:7171 --ready-file /tmp/ready")
 final class RolloutCommand implements Callable<Integer> {
     private static final long POLL_NANOS = 2_000_000_000L;
 
@@ -45,14 +48,15 @@ final class RolloutCommand implements Callable<Integer> {
 
     @Option(
             names = "--allow-downtime",
-            description = "Also stop a node that a partition or the quorum can never do without, such as the only"
-                    + " replica of a topic.")
+            description =
+                    "Also stop a node whose absence always interrupts a partition or the quorum, such as the node with the only"
+                            + " replica of a topic.")
     private boolean allowDowntime;
 
     @Option(
             names = "--ready-file",
             paramLabel = "FILE",
-            description = "A file that exists while no rollout is in progress, for a readiness probe.")
+            description = "Keep this file present while no rollout is in progress, for a readiness probe.")
     private @Nullable Path readyFile;
 
     private long completedGeneration = -1;

@@ -90,8 +90,8 @@ final class ClusterStart {
         OptionalInt port = node.addresses().kafkaPort();
         if (port.isPresent() && !PortOwner.isFree(port.getAsInt())) {
             console.err()
-                    .println("note: node " + node.id() + " runs without Kafka's protocol: port " + port.getAsInt()
-                            + " is taken by "
+                    .println("note: node " + node.id() + " runs without its Kafka listener: port " + port.getAsInt()
+                            + " is in use by "
                             + PortOwner.of(port.getAsInt()).map(PortOwner::name).orElse("another process"));
         }
     }
@@ -149,9 +149,9 @@ final class ClusterStart {
                 throw new CommandFailure(
                         ExitStatus.UNAVAILABLE,
                         "REQUEST_TIMED_OUT",
-                        "node " + late.id() + " (process " + late.pid() + ") runs, but was not ready within "
+                        "node " + late.id() + " (process " + late.pid() + ") is running, but was not ready within "
                                 + Units.span(timeout.toMillis()) + NodeState.complaints(late, security),
-                        "it goes on by itself, and varve local up waits for it again, with VARVE_TIMEOUT for longer; its"
+                        "the node is still starting, so run varve local up again to keep waiting, and raise VARVE_TIMEOUT to wait longer; its"
                                 + " log is " + local.log(late.id()));
             }
             progress.tick();

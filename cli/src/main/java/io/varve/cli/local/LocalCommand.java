@@ -13,7 +13,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "local",
-        description = "Run a cluster on this machine, to try things out.",
+        description = "Run a cluster on this machine for development and testing.",
         subcommands = {LocalUp.class, LocalStatus.class, LocalDown.class})
 public final class LocalCommand implements Callable<Integer> {
     @Spec
@@ -31,7 +31,8 @@ public final class LocalCommand implements Callable<Integer> {
                 names = "--dir",
                 paramLabel = "DIR",
                 defaultValue = LocalNodes.DEFAULT,
-                description = "Where the cluster keeps everything (default: ${DEFAULT-VALUE}).")
+                description =
+                        "The directory for the cluster's configuration, data and logs (default: ${DEFAULT-VALUE}).")
         private Path directory = LocalNodes.DEFAULT_DIRECTORY;
 
         LocalDirectory open() {

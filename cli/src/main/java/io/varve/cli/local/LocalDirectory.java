@@ -73,7 +73,9 @@ final class LocalDirectory {
             LocalState written = JSON.readValue(Files.readAllBytes(file), LocalState.class);
             return Optional.of(written.withoutStrangers(node -> node.worksIn(nodeDirectory(node.id()))));
         } catch (IOException e) {
-            throw failure("cannot read " + file + ": " + reasonOf(e), "is it a directory of varve local?");
+            throw failure(
+                    "cannot read " + file + ": " + reasonOf(e),
+                    "check that this directory was created by varve local up");
         }
     }
 
@@ -83,7 +85,7 @@ final class LocalDirectory {
             Files.write(temporary, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(state));
             Files.move(temporary, root.resolve("local.json"), StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            throw failure("cannot write to " + root + ": " + reasonOf(e), "choose another place with --dir");
+            throw failure("cannot write to " + root + ": " + reasonOf(e), "choose another directory with --dir");
         }
     }
 
@@ -92,8 +94,8 @@ final class LocalDirectory {
             Files.createDirectories(nodeDirectory(id));
         } catch (IOException e) {
             throw failure(
-                    "cannot make the directory " + nodeDirectory(id) + ": " + reasonOf(e),
-                    "choose another place with --dir");
+                    "cannot create the directory " + nodeDirectory(id) + ": " + reasonOf(e),
+                    "choose another directory with --dir");
         }
     }
 
@@ -112,12 +114,12 @@ final class LocalDirectory {
                 throw new CommandFailure(
                         ExitStatus.CONFLICT,
                         "DIRECTORY_IN_USE",
-                        "another varve local command is at work in " + root,
-                        "wait for it to end");
+                        "another varve local command is running in " + root,
+                        "wait for it to finish");
             }
             return channel;
         } catch (IOException e) {
-            throw failure("cannot lock " + root + ": " + reasonOf(e), "choose another place with --dir");
+            throw failure("cannot lock " + root + ": " + reasonOf(e), "choose another directory with --dir");
         }
     }
 

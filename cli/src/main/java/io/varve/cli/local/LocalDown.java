@@ -17,7 +17,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-@Command(name = "down", description = "Stop the local cluster; what it holds stays, unless --wipe.")
+@Command(
+        name = "down",
+        description = "Stop the local cluster. Its data is kept unless you add --wipe.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve local down",
+            "  # Stop the cluster and delete its data without confirmation.",
+            "  varve local down --wipe -y"
+        })
 final class LocalDown implements Callable<Integer> {
     private final Console console;
 
@@ -27,14 +35,15 @@ final class LocalDown implements Callable<Integer> {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Option(names = "--wipe", description = "Delete everything that the cluster holds, too.")
+    @Option(names = "--wipe", description = "Also delete the cluster's records, configuration and logs.")
     private boolean wipe;
 
     @Option(
             names = "--timeout",
             paramLabel = "TIME",
             converter = Units.Time.class,
-            description = "How long to wait for a node to stop (default: VARVE_TIMEOUT, and not less than 60s).")
+            description =
+                    "How long to wait for the nodes to stop, such as 2m (default: 60s, or VARVE_TIMEOUT if that is longer).")
     private @Nullable Duration timeout;
 
     LocalDown(Console console) {

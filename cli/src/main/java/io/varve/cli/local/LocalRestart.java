@@ -29,8 +29,8 @@ public final class LocalRestart {
                 .orElseThrow(() -> new CommandFailure(
                         ExitStatus.NOT_FOUND,
                         "NO_LOCAL_CLUSTER",
-                        "node " + id + " is not one of the local cluster in " + local.root(),
-                        "--dir names another place, and --with COMMAND restarts nodes elsewhere"));
+                        "node " + id + " is not part of the local cluster in " + local.root(),
+                        "select another local cluster with --dir, or restart other nodes with --with COMMAND"));
         try (FileChannel lock = local.lock()) {
             try (LongWait wait = LongWait.of(console, "node " + id + " to stop", NodeStop.LIMIT)) {
                 new NodeStop(local, console).stop(List.of(node), wait, false);

@@ -138,7 +138,7 @@ public final class LocalSecurity {
                 context.init(null, trust.getTrustManagers(), null);
                 sockets = context.getSocketFactory();
             } catch (GeneralSecurityException e) {
-                throw new IOException(authorities() + " has no certificate", e);
+                throw new IOException(authorities() + " contains no certificate", e);
             }
         }
         return sockets;

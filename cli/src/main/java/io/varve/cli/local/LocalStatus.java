@@ -16,7 +16,11 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(name = "status", description = "Show the nodes of the local cluster.")
+@Command(
+        name = "status",
+        description = "Show the state, process id and addresses of each local node.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve local status", "  varve local status --dir /tmp/second -o json"})
 final class LocalStatus implements Callable<Integer> {
     private final Console console;
 
@@ -81,6 +85,6 @@ final class LocalStatus implements Callable<Integer> {
                 ExitStatus.NOT_FOUND,
                 "NO_LOCAL_CLUSTER",
                 "there is no local cluster in " + local.root(),
-                "varve local up" + directory.argument() + " makes one; --dir names another place");
+                "create one with varve local up" + directory.argument() + ", or select another directory with --dir");
     }
 }

@@ -22,8 +22,18 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "up",
-        description = "Start a cluster in the background and wait until every node takes part. Nodes that run are left"
-                + " alone: after one was killed, this brings it back.")
+        description = {
+            "Start a local cluster in the background and wait until it is ready.",
+            "The command creates the cluster if it does not exist. It does not touch nodes that are running, so you can also use it to restart a node that was killed."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve local up",
+            "  # Add two nodes to the cluster.",
+            "  varve local up --nodes 5",
+            "  # Start a second cluster, with TLS and authentication.",
+            "  varve local up --secure --dir /tmp/second --port-base 8171"
+        })
 final class LocalUp implements Callable<Integer> {
     private static final int DEFAULT_NODES = 3;
     private static final int MAX_NODES = 9;
@@ -39,30 +49,32 @@ final class LocalUp implements Callable<Integer> {
     @Option(
             names = "--nodes",
             paramLabel = "N",
-            description = "Number of nodes, 1 to " + MAX_NODES
-                    + "; 1, 3 or 5 of them keep the metadata. More than there are join a"
-                    + " cluster that runs (default: " + DEFAULT_NODES + ", or as many as there are).")
+            description = "The number of nodes, 1 to " + MAX_NODES
+                    + ". In a new cluster, the first 1, 3 or 5 nodes are voters. A number above the current size adds nodes to an existing"
+                    + " cluster (default: " + DEFAULT_NODES + ", or the current size).")
     private @Nullable Integer nodes;
 
     @Option(
             names = "--port-base",
             paramLabel = "PORT",
-            description = "The first node's public port; its other ports follow up to PORT+9, and the next node's begin"
-                    + " at PORT+100 (default: " + NodeAddresses.DEFAULT_PORT_BASE
-                    + ", or what the directory was made with).")
+            description =
+                    "The client port of the first node. That node uses the ports up to PORT+9, and PORT+1921 for Kafka clients. Each further node adds"
+                            + " 100 (default: " + NodeAddresses.DEFAULT_PORT_BASE
+                            + ", or the port that the cluster was created with).")
     private @Nullable Integer portBase;
 
     @Option(
             names = "--secure",
             description =
-                    "Make a new cluster whose connections are encrypted, and that only lets in who has its login.")
+                    "Create the cluster with TLS and authentication, and save the administrator's credentials as a profile. Applies only to a new cluster.")
     private boolean secure;
 
     @Option(
             names = "--timeout",
             paramLabel = "TIME",
             converter = Units.Time.class,
-            description = "How long to wait for the nodes (default: VARVE_TIMEOUT, and not less than 5m).")
+            description =
+                    "How long to wait for the nodes to be ready, such as 10m (default: 5m, or VARVE_TIMEOUT if that is longer).")
     private @Nullable Duration timeout;
 
     LocalUp(Console console) {
@@ -87,7 +99,9 @@ final class LocalUp implements Callable<Integer> {
             Optional<Path> former = Relocation.formerPlace(local, there);
             if (former.isPresent()) {
                 Relocation.adopt(local, there, former.get());
-                console.err().println("note: this cluster was in " + former.get() + "; what it has here is used now");
+                console.err()
+                        .println("note: this cluster was moved or copied from " + former.get()
+                                + "; it now uses the files in this directory");
             }
             secure(local);
             up = new ClusterStart(there, local, launcher, console).run(WaitingTime.orAtLeast(LIMIT, timeout, console));
@@ -108,8 +122,8 @@ final class LocalUp implements Callable<Integer> {
         }
         String own = security.isOn() ? security.saveProfile(profiles, up.bootstrap()) : "";
         if (security.isOn()) {
-            console.println("its login is the profile " + own
-                    + (directory.isDefault() ? ", which commands take by themselves here; elsewhere" : "")
+            console.println("the credentials are in the profile " + own
+                    + (directory.isDefault() ? ", which commands use automatically here; elsewhere" : "")
                     + ": export VARVE_PROFILE=" + own);
         } else if (!directory.isDefault() || up.nodes().get(0).portBase() != NodeAddresses.DEFAULT_PORT_BASE) {
             console.println("for other commands: export VARVE_BOOTSTRAP=" + up.bootstrap());
@@ -117,8 +131,8 @@ final class LocalUp implements Callable<Integer> {
         profiles.inUse()
                 .filter(name -> !name.equals(own))
                 .ifPresent(name -> console.err()
-                        .println("note: commands go to the cluster of the profile " + name
-                                + ", not to this one, until varve profile use --none"));
+                        .println("note: commands connect to the cluster of the profile " + name
+                                + ", not to this one, until you run varve profile use --none"));
     }
 
     private void secure(LocalDirectory local) throws IOException {
@@ -130,8 +144,8 @@ final class LocalUp implements Callable<Integer> {
             throw new CommandFailure(
                     ExitStatus.CONFLICT,
                     "CLUSTER_IS_OPEN",
-                    "the local cluster in " + local.root() + " was made without --secure",
-                    "use another --dir, or delete it: varve local down --wipe" + directory.argument());
+                    "the local cluster in " + local.root() + " was created without --secure",
+                    "use another --dir, or delete the cluster with varve local down --wipe" + directory.argument());
         }
         security.begin();
     }
@@ -153,9 +167,8 @@ final class LocalUp implements Callable<Integer> {
                     "CLUSTER_SIZE_IS_SET",
                     "the local cluster in %s has %d node%s, not %d"
                             .formatted(local.root(), count, count == 1 ? "" : "s", nodes),
-                    "more nodes may join, up to " + MAX_NODES
-                            + "; for fewer use another --dir, or delete it: varve local"
-                            + " down --wipe"
+                    "a local cluster can only grow, up to " + MAX_NODES
+                            + " nodes; for fewer nodes, use another --dir, or delete the cluster with varve local down --wipe"
                             + directory.argument());
         }
         int base = known.get().nodes().get(0).portBase();
@@ -163,9 +176,9 @@ final class LocalUp implements Callable<Integer> {
             throw new CommandFailure(
                     ExitStatus.CONFLICT,
                     "PORTS_ARE_SET",
-                    "the local cluster in %s was made for the ports from %d on, not from %d, and its nodes know each other by them"
+                    "the local cluster in %s was created with --port-base %d, not %d, and its ports cannot change because its nodes use them to reach each other"
                             .formatted(local.root(), base, portBase),
-                    "leave --port-base away, or use another --dir");
+                    "omit --port-base, or use another --dir");
         }
         return known.get();
     }
@@ -174,14 +187,15 @@ final class LocalUp implements Callable<Integer> {
         int count = nodes == null ? DEFAULT_NODES : nodes;
         if (count < 1 || count > MAX_NODES) {
             throw CommandFailure.usage(
-                    "a local cluster has 1 to " + MAX_NODES + " nodes, not " + count, "leave --nodes away for three");
+                    "a local cluster has 1 to " + MAX_NODES + " nodes, not " + count,
+                    "omit --nodes to start three nodes");
         }
         int base = portBase == null ? NodeAddresses.DEFAULT_PORT_BASE : portBase;
         int last = LocalState.lastPortBase(count);
         if (base < 1 || base > last) {
             throw CommandFailure.usage(
                     "--port-base must be from 1 to " + last + ", not " + base,
-                    "a node uses ten ports from its base on, and the next one's begin 100 above");
+                    "leave room for all nodes: each uses ten ports, and the next node's ports start 100 higher");
         }
         return LocalState.of(LocalState.newClusterId(), count, base);
     }

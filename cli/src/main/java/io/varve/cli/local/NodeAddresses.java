@@ -24,7 +24,8 @@ record NodeAddresses(int portBase) {
 
     NodeAddresses {
         if (portBase < 1 || portBase > LAST_PORT_BASE) {
-            throw new IllegalArgumentException("ports from " + portBase + " on");
+            throw new IllegalArgumentException(
+                    "the port base must be from 1 to " + LAST_PORT_BASE + ", not " + portBase);
         }
     }
 

@@ -20,7 +20,7 @@ final class NodeFile {
     static String text(LocalNode node, Path data, List<LocalNode> voters, boolean autoCreateTopics) {
         NodeAddresses addresses = node.addresses();
         String text = """
-                # Written by `varve local up`, which touches it again only when this directory was moved: change what you like.
+                # Created by `varve local up`. You can edit this file; the command only updates its paths if the directory moves.
                 node.id: %d
                 storage.directories: [%s]
                 listeners:

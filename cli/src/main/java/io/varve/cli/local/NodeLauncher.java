@@ -140,7 +140,7 @@ final class NodeLauncher {
         ExitStatus status = statusOf(exitCode);
         if (!error.find()) {
             return new CommandFailure(
-                    status, "NODE_FAILED", what + " (exit code " + exitCode + ")", "its log is " + log);
+                    status, "NODE_FAILED", what + " (exit code " + exitCode + ")", "see the node's log, " + log);
         }
         String reason = error.group(1);
         StringBuilder sentences = new StringBuilder(error.group(2));
@@ -149,7 +149,7 @@ final class NodeLauncher {
         }
         Matcher hint = HINT.matcher(said);
         return new CommandFailure(
-                status, reason, sentences.toString(), hint.find() ? hint.group(1) : "its log is " + log);
+                status, reason, sentences.toString(), hint.find() ? hint.group(1) : "see the node's log, " + log);
     }
 
     private static ExitStatus statusOf(int exitCode) {

@@ -58,8 +58,8 @@ final class NodeStop {
                         "REQUEST_TIMED_OUT",
                         "node " + late.id() + " (process " + late.pid() + ") did not stop within "
                                 + Units.span(wait.limit().toMillis()),
-                        "its log is " + local.log(late.id()) + "; kill -9 " + late.pid()
-                                + " loses nothing that was acknowledged");
+                        "see the node's log, " + local.log(late.id()) + ", or stop it with kill -9 " + late.pid()
+                                + ", which loses no acknowledged record");
             }
             wait.tick();
             LockSupport.parkNanos(TICK_NANOS);

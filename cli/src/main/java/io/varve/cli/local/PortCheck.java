@@ -33,12 +33,12 @@ final class PortCheck {
             throw new CommandFailure(
                     ExitStatus.CONFLICT,
                     "ADDRESS_IN_USE",
-                    "port " + port + " is taken"
+                    "port " + port + " is in use"
                             + PortOwner.of(port)
                                     .map(owner -> " by " + owner.name())
                                     .orElse("")
-                            + ", which says that a cluster with these ports is being started",
-                    "wait for it, or start elsewhere: varve local up --dir DIR --port-base PORT");
+                            + ", which means that another cluster with these ports is starting",
+                    "wait for it, or use other ports: varve local up --dir DIR --port-base PORT");
         }
     }
 
@@ -54,16 +54,16 @@ final class PortCheck {
             return new CommandFailure(
                     ExitStatus.CONFLICT,
                     "ADDRESS_IN_USE",
-                    "the cluster in " + twin.get() + " runs, and the one in " + local.root() + " is a copy of it or its"
-                            + " original: their nodes know each other by the same ports, so only one of them can run at a"
-                            + " time",
-                    "varve local down --dir " + twin.get()
-                            + " stops that one; varve local up --dir DIR --port-base PORT begins an empty one");
+                    "the cluster in " + twin.get() + " is running, and the one in " + local.root()
+                            + " is a copy of it or its"
+                            + " original: both use the same ports, so only one of them can run at a time",
+                    "stop the running cluster with varve local down --dir " + twin.get()
+                            + ", or create an empty one with varve local up --dir DIR --port-base PORT");
         }
         return new CommandFailure(
                 ExitStatus.CONFLICT,
                 "ADDRESS_IN_USE",
-                "the " + what + " is taken by " + owner.map(PortOwner::name).orElse("another process"),
-                "stop that process, or start elsewhere: varve local up --dir DIR --port-base PORT");
+                "the " + what + " is in use by " + owner.map(PortOwner::name).orElse("another process"),
+                "stop that process, or use other ports: varve local up --dir DIR --port-base PORT");
     }
 }

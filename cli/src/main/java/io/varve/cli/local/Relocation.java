@@ -57,7 +57,8 @@ final class Relocation {
             throw new CommandFailure(
                     ExitStatus.CONFLICT,
                     "DIRECTORY_IN_USE",
-                    "nodes of " + local.root() + " run since it was " + former + ", and look for their files there",
+                    local.root() + " was moved from " + former
+                            + " while nodes were running, and they still use the old path",
                     "stop them first: varve local down --dir " + local.root());
         }
         Pattern place = Pattern.compile("(?<=^|[\\s\"'\\[,])" + Pattern.quote(NodeFile.escaped(former + "/")));

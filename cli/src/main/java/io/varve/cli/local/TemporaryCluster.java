@@ -122,7 +122,7 @@ public final class TemporaryCluster implements AutoCloseable {
     public void kill(int id) {
         LocalNode node = node(id);
         ProcessHandle.of(node.pid()).ifPresent(ProcessHandle::destroyForcibly);
-        await(() -> !node.isAlive(), DEATH, "node " + id + " did not die of kill -9");
+        await(() -> !node.isAlive(), DEATH, "node " + id + " is still running after kill -9");
     }
 
     /** Starts one that was killed, without waiting for it. */
@@ -240,7 +240,10 @@ public final class TemporaryCluster implements AutoCloseable {
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
                 throw new CommandFailure(
-                        ExitStatus.UNAVAILABLE, "REQUEST_TIMED_OUT", late, "its files are in " + local.root());
+                        ExitStatus.UNAVAILABLE,
+                        "REQUEST_TIMED_OUT",
+                        late,
+                        "see the cluster's files in " + local.root());
             }
             LockSupport.parkNanos(TICK_NANOS);
         }

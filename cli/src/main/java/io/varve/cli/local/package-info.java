@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A cluster of real node processes on this machine, for trying things out. A node is started through the launcher and
- * outlives the command; what is known about it stands in the directory of the cluster.
+ * {@code varve local}: a cluster of real node processes on this machine, for development and testing. Nodes are started
+ * through the launcher script and keep running after the command exits. Their ports and process ids are recorded in the
+ * cluster's directory.
  */
 @NullMarked
 package io.varve.cli.local;

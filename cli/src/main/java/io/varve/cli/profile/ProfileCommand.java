@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "profile",
         aliases = "profiles",
-        description = "Keep where a cluster is, and who you are there, under a name.",
+        description = "Manage profiles: saved cluster addresses and credentials.",
         subcommands = {ProfileCreate.class, ProfileUse.class, ProfileList.class, ProfileDelete.class})
 public final class ProfileCommand implements Callable<Integer> {
 

@@ -16,40 +16,60 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "create", description = "Make a profile. It keeps the names of the files, not what is in them.")
+@Command(
+        name = "create",
+        description = {
+            "Create a profile.",
+            "A profile stores the paths of the password, certificate and key files, never their contents. Profiles are saved in ~/.config/varve/profiles, or under XDG_CONFIG_HOME if it is set."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve profile create test -b test-1:7171,test-2:7171",
+            "  # Connect with TLS, and prompt for the password each time.",
+            "  varve profile create prod -b log-1.example:7171 --ca ca.crt --user admin"
+        })
 final class ProfileCreate implements Callable<Integer> {
 
     private final Console console;
 
-    @Parameters(paramLabel = "NAME", description = "Of the profile.")
+    @Parameters(
+            paramLabel = "NAME",
+            description = "The name of the profile: up to 64 letters, digits, dots, underscores and hyphens.")
     private String name = "";
 
     @Option(
             names = {"-b", "--bootstrap"},
             required = true,
             paramLabel = "HOST:PORT[,...]",
-            description = "A node of the cluster, or several.")
+            description = "The address of one or more nodes.")
     private String bootstrap = "";
 
-    @Option(names = "--user", paramLabel = "NAME", description = "Who you are there.")
+    @Option(names = "--user", paramLabel = "NAME", description = "Authenticate as this user, with a password.")
     private String user = "";
 
-    @Option(names = "--ca", paramLabel = "FILE", description = "The cluster's ca.crt.")
+    @Option(
+            names = "--ca",
+            paramLabel = "FILE",
+            description = "Connect with TLS, and trust the CA certificate in this PEM file (default: no TLS).")
     private @Nullable Path authorities;
 
     @Option(
             names = "--password-file",
             paramLabel = "FILE",
-            description = "Its first line is the password (default: a prompt each time).")
+            description =
+                    "Read the password from the first line of this file (default: VARVE_PASSWORD_FILE, then VARVE_PASSWORD, then a prompt each time).")
     private @Nullable Path password;
 
-    @Option(names = "--cert", paramLabel = "FILE", description = "Your certificate, in place of --user.")
+    @Option(
+            names = "--cert",
+            paramLabel = "FILE",
+            description = "Authenticate with this client certificate (mTLS) instead of --user.")
     private @Nullable Path certificate;
 
     @Option(
             names = {"--cert-key", "--key"},
             paramLabel = "FILE",
-            description = "Its key.")
+            description = "The private key of the client certificate.")
     private @Nullable Path key;
 
     ProfileCreate(Console console) {
@@ -63,11 +83,11 @@ final class ProfileCreate implements Callable<Integer> {
             throw new CommandFailure(
                     ExitStatus.CONFLICT,
                     "DUPLICATE_RESOURCE",
-                    "there is a profile " + name + " already",
-                    "varve profile delete " + name + " makes room");
+                    "the profile " + name + " already exists",
+                    "choose another name, or delete it first with varve profile delete " + name);
         }
         if (password != null && user.isEmpty()) {
-            throw CommandFailure.usage("--password-file is given, but not whose it is", "add --user NAME");
+            throw CommandFailure.usage("--password-file needs a user name", "add --user NAME");
         }
         // What every later command would find wrong.
         var unused = ConnectionOptions.tls(
@@ -81,8 +101,8 @@ final class ProfileCreate implements Callable<Integer> {
         profiles.put(
                 name,
                 new Profile(bootstrap, whole(authorities), user, whole(password), whole(certificate), whole(key)));
-        console.println("made " + name + ": --profile " + name + " takes it for one command, varve profile use " + name
-                + " for all");
+        console.println("created the profile " + name + "; select it for one command with --profile " + name
+                + ", or for all commands with varve profile use " + name);
         return ExitStatus.OK.code();
     }
 

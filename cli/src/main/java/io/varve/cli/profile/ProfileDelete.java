@@ -10,7 +10,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "delete", aliases = "rm", description = "Delete a profile; the files that it names stay.")
+@Command(
+        name = "delete",
+        aliases = "rm",
+        description = "Delete a profile. Its password, certificate and key files are kept.",
+        footerHeading = "%nExamples:%n",
+        footer = "  varve profile delete test")
 final class ProfileDelete implements Callable<Integer> {
 
     private final Console console;
@@ -18,7 +23,7 @@ final class ProfileDelete implements Callable<Integer> {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Parameters(paramLabel = "NAME", description = "Of the profile.")
+    @Parameters(paramLabel = "NAME", description = "The name of the profile.")
     private String name = "";
 
     ProfileDelete(Console console) {

@@ -12,7 +12,12 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(name = "list", aliases = "ls", description = "Show all profiles.")
+@Command(
+        name = "list",
+        aliases = "ls",
+        description = "List the profiles, and show which one is in use.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve profile list", "  varve profile list -o json"})
 final class ProfileList implements Callable<Integer> {
 
     private final Console console;

@@ -11,15 +11,25 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "use", description = "Take a profile for all commands that name no cluster.")
+@Command(
+        name = "use",
+        description = {
+            "Set the profile that commands use by default.",
+            "A command ignores this profile if -b, --profile, --owner or their environment variables select a cluster."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve profile use prod", "  varve profile use --none"})
 final class ProfileUse implements Callable<Integer> {
 
     private final Console console;
 
-    @Parameters(arity = "0..1", paramLabel = "NAME", description = "Of the profile.")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "NAME",
+            description = "The name of the profile. Required unless you give --none.")
     private @Nullable String name;
 
-    @Option(names = "--none", description = "Take none any more.")
+    @Option(names = "--none", description = "Stop using a profile by default.")
     private boolean none;
 
     ProfileUse(Console console) {
@@ -29,7 +39,8 @@ final class ProfileUse implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (none == (name != null)) {
-            throw CommandFailure.usage("give the name of a profile, or --none", "varve profile list shows them");
+            throw CommandFailure.usage(
+                    "give either the name of a profile or --none", "list the profiles with varve profile list");
         }
         Profiles profiles = new Profiles(console);
         if (name == null) {
@@ -38,7 +49,7 @@ final class ProfileUse implements Callable<Integer> {
         } else {
             String bootstrap = profiles.get(name).bootstrap();
             profiles.use(name);
-            console.println("commands go to " + bootstrap + " from now on");
+            console.println("commands now connect to " + bootstrap);
         }
         return ExitStatus.OK.code();
     }

@@ -32,7 +32,8 @@ public final class Profiles {
     private Path file(String name) {
         if (!name.matches("[\\p{L}\\d][\\p{L}\\d._-]{0,63}")) {
             throw CommandFailure.usage(
-                    "\"" + name + "\" cannot be the name of a profile", "up to 64 letters, digits and . _ -");
+                    "\"" + name + "\" is not a valid profile name",
+                    "use up to 64 letters, digits and . _ -, beginning with a letter or digit");
         }
         return directory.resolve(name + ENDING);
     }
@@ -51,7 +52,7 @@ public final class Profiles {
             throw CommandFailure.usage(
                     file(name) + " cannot be read as a profile: "
                             + String.valueOf(e.getMessage()).lines().findFirst().orElse(""),
-                    "mend it, or varve profile delete " + name);
+                    "fix the file, or delete it with varve profile delete " + name);
         }
     }
 
@@ -76,7 +77,7 @@ public final class Profiles {
                 ExitStatus.NOT_FOUND,
                 "RESOURCE_NOT_FOUND",
                 "there is no profile " + name,
-                "varve profile list shows them");
+                "list the profiles with varve profile list");
     }
 
     public List<String> names() throws IOException {
@@ -112,7 +113,7 @@ public final class Profiles {
         try {
             return Files.exists(mark()) ? Profile.given(Files.readString(mark()).strip()) : Optional.empty();
         } catch (IOException e) {
-            throw CommandFailure.usage(mark() + " cannot be read", "varve profile use --none removes it");
+            throw CommandFailure.usage(mark() + " cannot be read", "remove it with varve profile use --none");
         }
     }
 

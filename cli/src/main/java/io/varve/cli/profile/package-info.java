@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Clusters by name: where each is, and who you are there. */
+/** {@code varve profile}: named cluster addresses and credentials, stored in the user's configuration directory. */
 @NullMarked
 package io.varve.cli.profile;
 

@@ -110,7 +110,7 @@ final class ByteScanner {
         if (end == buffer.length) {
             if (end >= MAX_FIELD_BYTES) {
                 throw new RecordSource.InvalidInputException(
-                        "a record of more than " + MAX_FIELD_BYTES + " bytes: is the delimiter right?");
+                        "a record is longer than " + MAX_FIELD_BYTES + " bytes, so the delimiter is probably wrong");
             }
             buffer = Arrays.copyOf(buffer, buffer.length * 2);
         }

@@ -21,29 +21,42 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "consume",
         description = {
-            "Print the records of topics: the bytes of each value and a line feed, unless -f or -o says otherwise.",
-            "Begins at the beginning, and ends where the topic ended when the command started, unless -F.",
+            "Read records from topics and print them.",
+            "By default, the command prints the bytes of each value followed by a line feed. It starts at the beginning of"
+                    + " each partition, and stops at the high watermark that the partition had when the command started.",
         },
+        footerHeading = "%nExamples:%n",
         footer = {
-            "",
-            "Positions: beginning, end, an offset, @2026-01-31T12:00:00Z, @2026-01-31 (UTC), @-1h (an hour",
-            "ago), @1767225600000 (ms). A time means the first record at or after it.",
-            "",
-            "Formats (-f):",
-            "  %%t topic   %%k key   %%v value   %%h headers   %%p partition   %%o offset   %%e leader epoch   %%i count",
-            "  %%d timestamp in ms, %%d{rfc3339}, %%d{seconds}   %%T %%K %%V lengths   %%H number of headers",
-            "  %%[ start of the partition, %%] its high watermark, %%| its last stable offset, at start",
-            "  %%v{hex} %%v{base64}, the same for %%k   %%h{%%k=%%v,} for each header   \\n \\t \\r \\0 \\\\ \\xHH   %%%%",
-            "",
-            "In jsonl and json, what is not UTF-8 is base64 under keyBase64 and valueBase64; offsets are numbers.",
-            "",
-            "Copy a topic exactly, nulls, headers, times, partitions and any bytes included, as jsonl or with lengths:",
-            "  varve consume orders -o jsonl | varve produce copy -f jsonl",
-            "  F='%%p %%d %%K %%V %%H %%k%%v%%h{%%K %%V %%k%%v}\\n'",
-            "  varve consume orders -f \"$F\" | varve produce copy -f \"$F\"",
-            "",
+            "  varve consume orders",
+            "  # Print the last hour with partition, offset, time and key.",
             "  varve consume orders --from @-1h -f '%%p:%%o %%d{rfc3339} %%k %%v\\n'",
+            "  # Follow new records as JSON Lines.",
             "  varve consume orders --from end -F -o jsonl",
+            "  # Consume as a member of a consumer group.",
+            "  varve consume orders -g billing -F",
+            "  # Copy a topic exactly: nulls, headers, timestamps, partitions, binary data.",
+            "  varve consume orders -o jsonl | varve produce copy -f jsonl",
+            "",
+            "Positions (--from, --to):",
+            "  beginning, end          the log start offset, the high watermark",
+            "  42                      an offset",
+            "  @2026-01-31T12:00:00Z   the first record at or after this time",
+            "  @2026-01-31             the same for midnight UTC",
+            "  @1767225600000          the same for milliseconds since 1970",
+            "  @-1h                    the same for one hour ago",
+            "",
+            "Format fields (-f):",
+            "  %%t %%p %%o %%e             topic, partition, offset, leader epoch",
+            "  %%k %%v                   key, value; nothing is printed for null",
+            "  %%v{hex} %%v{base64}      the value in hex or base64; also for %%k and %%t",
+            "  %%d                      timestamp in ms; also %%d{seconds} and %%d{rfc3339}",
+            "  %%h                      headers; %%h{%%k=%%v,} sets the format of each header",
+            "  %%T %%K %%V                length in bytes of topic, key, value; -1 for null",
+            "  %%H                      number of headers",
+            "  %%i                      number of records printed before this one",
+            "  %%[ %%] %%|                log start offset, high watermark, last stable offset,",
+            "                          as they were when the command started",
+            "  \\n \\t \\r \\0 \\\\ \\xHH %%%%  escapes; %%%% is a percent sign",
         })
 public final class ConsumeCommand implements Callable<Integer> {
     private final Console console;
@@ -51,35 +64,40 @@ public final class ConsumeCommand implements Callable<Integer> {
     @Mixin
     private ConnectionOptions connection = new ConnectionOptions();
 
-    @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "Names of topics.")
+    @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "The topics to read.")
     private List<String> topics = List.of();
 
-    @Option(names = "--from", paramLabel = "POSITION", description = "Where to begin (default: beginning).")
+    @Option(
+            names = "--from",
+            paramLabel = "POSITION",
+            description = "Where to start in each partition: beginning, end, an offset or @TIME (default: beginning).")
     private @Nullable String from;
 
     @Option(
             names = "--to",
             paramLabel = "POSITION",
-            description = "Where to end, exclusive (default: the end as it is now).")
+            description =
+                    "Where to stop in each partition, exclusive; accepts the same values as --from (default: end).")
     private @Nullable String to;
 
     @Option(
             names = {"-n", "--num"},
             paramLabel = "N",
             converter = Units.Count.class,
-            description = "End after N records.")
+            description = "Stop after N records in total, such as 5 or 10k (default: no limit).")
     private @Nullable Long limit;
 
     @Option(
             names = "--tail",
             paramLabel = "N",
             converter = Units.Count.class,
-            description = "Only the last N records of each partition, and with -F what comes after them.")
+            description =
+                    "Start with the last N records of each partition, up to 1m. With -F, newer records follow them.")
     private @Nullable Long tail;
 
     @Option(
             names = {"-F", "--follow"},
-            description = "Wait for more records at the end, until Ctrl-C.")
+            description = "Keep waiting for new records until Ctrl-C.")
     private boolean follow;
 
     @Option(
@@ -87,29 +105,30 @@ public final class ConsumeCommand implements Callable<Integer> {
             paramLabel = "N[,N...]",
             split = ",",
             hideParamSyntax = true,
-            description = "Only these partitions.")
+            description = "Read only these partitions (default: all).")
     private List<Integer> partitions = List.of();
 
     @Option(
             names = {"-g", "--group"},
             paramLabel = "GROUP",
-            description = {
-                "Share the records with the other members of a group, which keeps its place: commits what was",
-                "printed. --from counts for a group that is new."
-            })
+            description =
+                    "Consume as a member of this consumer group, and commit the offsets of printed records. --from applies"
+                            + " only to partitions without a committed offset. Cannot be combined with --to, --tail or -p.")
     private @Nullable String group;
 
     @Option(
             names = {"-f", "--format"},
             paramLabel = "FORMAT",
-            description = "How to print a record, see below.")
+            description = "Print each record in this format; the fields are listed below (default: '%%v\\n').")
     private @Nullable String format;
 
     @Option(
             names = {"-o", "--output"},
             paramLabel = "raw|json|jsonl",
             defaultValue = "raw",
-            description = "raw: values; jsonl: one JSON object per line; json: one array (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Print the values (raw), one JSON array (json), or one JSON object per line (jsonl). In JSON, offsets are numbers, and data"
+                            + " that is not UTF-8 is in keyBase64 and valueBase64 (default: ${DEFAULT-VALUE}).")
     private Style style = Style.RAW;
 
     /** Their offsets are held in memory. */
@@ -133,23 +152,22 @@ public final class ConsumeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (follow && to != null) {
-            throw CommandFailure.usage("--follow has no end, --to " + to + " is one", "leave one of them away");
+            throw CommandFailure.usage("--follow cannot be combined with --to " + to, "omit one of them");
         }
         if (format != null && style != Style.RAW) {
-            throw CommandFailure.usage("--format does not go with --output " + style, "leave one of them away");
+            throw CommandFailure.usage("--format cannot be combined with --output " + style, "omit one of them");
         }
         if (tail != null && (from != null || tail > MAX_TAIL)) {
             throw from != null
-                    ? CommandFailure.usage(
-                            "--tail " + tail + " says where to begin, --from too", "leave one of them away")
+                    ? CommandFailure.usage("--tail " + tail + " cannot be combined with --from", "omit one of them")
                     : CommandFailure.usage(
-                            "--tail takes up to " + Units.grouped(MAX_TAIL) + ", not " + Units.grouped(tail),
-                            "--from takes an offset or a time");
+                            "--tail must be at most " + Units.grouped(MAX_TAIL) + ", not " + Units.grouped(tail),
+                            "use --from with an offset or a time");
         }
         if (group != null && (to != null || tail != null || !partitions.isEmpty())) {
             throw CommandFailure.usage(
-                    "a group decides who reads what: --to, --tail and --partitions do not go with --group",
-                    "leave them away, or leave --group away");
+                    "--to, --tail and --partitions cannot be combined with --group, because the group assigns the partitions and offsets",
+                    "omit those options, or omit --group");
         }
         ReadPlan.Request request;
         RecordPrinter printer;
@@ -165,7 +183,7 @@ public final class ConsumeCommand implements Callable<Integer> {
         } catch (InvalidFormatException e) {
             // kcat's way to say it.
             String hint = from != null && from.matches("-\\d+")
-                    ? "--tail " + from.substring(1) + " begins so many records before the end"
+                    ? "use --tail " + from.substring(1) + " to start that many records before the end"
                     : "see varve consume --help";
             throw CommandFailure.usage(String.valueOf(e.getMessage()), hint);
         }
@@ -193,7 +211,7 @@ public final class ConsumeCommand implements Callable<Integer> {
                             plan,
                             printer,
                             limit == null ? Long.MAX_VALUE : limit,
-                            () -> connection.waitFor("records that are there", console))
+                            () -> connection.waitFor("the remaining records", console))
                     .run(client);
         }
         return ExitStatus.OK.code();

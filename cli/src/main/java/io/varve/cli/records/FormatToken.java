@@ -73,7 +73,7 @@ sealed interface FormatToken {
                 case 'x' -> hexByte();
                 default ->
                     throw new InvalidFormatException("unknown escape \\" + c + " in the format '" + format
-                            + "': \\n \\t \\r \\0 \\\\ and \\xHH are known");
+                            + "': the valid escapes are \\n \\t \\r \\0 \\\\ and \\xHH");
             };
         }
 

@@ -82,21 +82,22 @@ final class InputFormat {
     private static void check(FormatToken.Field field, String allowed) {
         if (allowed.indexOf(field.letter()) < 0) {
             throw new InvalidFormatException(
-                    "unknown field " + field.text() + " in an input format: %k %v %p %d, %K %V,"
-                            + " %H with %h{...} and %% are known, within the braces only %k %v %K %V");
+                    "unknown field " + field.text() + " in an input format: the valid fields are %k %v %p %d, %K %V,"
+                            + " %H with %h{...} and %%, and inside the braces only %k %v %K %V");
         }
         if (field.letter() == 'h' && field.modifier().isEmpty()) {
-            throw new InvalidFormatException("%h needs to know how a header is written, for example %H %h{%K %V %k%v}");
+            throw new InvalidFormatException(
+                    "%h needs the format of a header in braces, for example %H %h{%K %V %k%v}");
         }
         if (field.letter() != 'h' && !field.modifier().isEmpty()) {
-            throw new InvalidFormatException(field.text() + ": an input format takes nothing in braces but after %h");
+            throw new InvalidFormatException(field.text() + ": in an input format, only %h accepts braces");
         }
     }
 
     private static InvalidFormatException endless(String format, FormatToken.Field field) {
         String wayOut = field.letter() == 'h'
                 ? "the number of headers before it (%H)"
-                : "a delimiter behind it, or its length before it (%K, %V)";
+                : "a delimiter after it, or its length before it (%K, %V)";
         return new InvalidFormatException(
                 "the format '" + format + "' does not say where " + field.text() + " ends: put " + wayOut);
     }

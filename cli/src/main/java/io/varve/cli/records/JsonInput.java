@@ -89,20 +89,20 @@ final class JsonInput implements RecordSource {
             }
             return record(json.readValueAsTree());
         } catch (JsonEOFException e) {
-            throw invalid("the input ends within it");
+            throw invalid("the input ends in the middle of the record");
         } catch (JsonProcessingException e) {
-            throw invalid("it is not JSON, " + e.getOriginalMessage());
+            throw invalid("it is not valid JSON: " + e.getOriginalMessage());
         }
     }
 
     private InputRecord record(JsonNode from) throws IOException {
         checkFields(from, FIELDS);
         if (!from.has("value") && !from.has("valueBase64")) {
-            throw invalid("it has no value; \"value\":null is a record without one, which deletes its key");
+            throw invalid("it has no value; for a tombstone, write \"value\":null");
         }
         JsonNode partition = from.path("partition");
         if (!partition.isMissingNode() && !(partition.canConvertToInt() && partition.isIntegralNumber())) {
-            throw invalid("\"partition\" is " + partition + " and not a number");
+            throw invalid("\"partition\" must be an integer, not " + partition);
         }
         return new InputRecord(
                 bytes(from, "key"),
@@ -116,7 +116,7 @@ final class JsonInput implements RecordSource {
         for (Iterator<String> names = object.fieldNames(); names.hasNext(); ) {
             String name = names.next();
             if (!known.contains(name)) {
-                throw invalid("there is no field \"" + name + "\"; known are "
+                throw invalid("unknown field \"" + name + "\"; the valid fields are "
                         + String.join(", ", known.stream().sorted().toList()));
             }
         }
@@ -134,7 +134,7 @@ final class JsonInput implements RecordSource {
             throw invalid("it has both \"timestamp\" and \"timestampMs\"");
         }
         if (!number.isMissingNode() && !(number.isIntegralNumber() && number.canConvertToLong())) {
-            throw invalid("\"timestampMs\" is " + number + " and not a number of milliseconds");
+            throw invalid("\"timestampMs\" must be a number of milliseconds, not " + number);
         }
         Long millis = number.isMissingNode() ? timestamp(from.path("timestamp")) : (Long) number.longValue();
         // A record that was stored without a timestamp has -1, which no producer may send.
@@ -150,7 +150,7 @@ final class JsonInput implements RecordSource {
                     .toInstant()
                     .toEpochMilli();
         } catch (DateTimeException | ArithmeticException e) {
-            throw invalid("\"timestamp\" is " + time + " and not like \"2026-01-31T12:00:00.000Z\"");
+            throw invalid("\"timestamp\" must be a time such as \"2026-01-31T12:00:00.000Z\", not " + time);
         }
     }
 
@@ -184,7 +184,7 @@ final class JsonInput implements RecordSource {
         }
         JsonNode found = text.isMissingNode() ? binary : text;
         if (!found.isMissingNode() && !found.isNull()) {
-            throw invalid("\"" + name + "\" is not text: write it as a string, also if it is JSON itself");
+            throw invalid("\"" + name + "\" must be a string, even if its content is JSON");
         }
         return null;
     }
@@ -196,13 +196,13 @@ final class JsonInput implements RecordSource {
             bytes.get(exact);
             return exact;
         } catch (CharacterCodingException e) {
-            throw invalid("\"" + name + "\" holds half a character (a lone surrogate)");
+            throw invalid("\"" + name + "\" contains an incomplete character (a lone surrogate)");
         }
     }
 
     private InvalidInputException invalid(String what) {
         return new InvalidInputException(
                 "record " + number + ": " + what,
-                "it reads what varve consume -o jsonl and varve debug dump-records print");
+                "use the format that varve consume -o jsonl and varve debug dump-records print");
     }
 }

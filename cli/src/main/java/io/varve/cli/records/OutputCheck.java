@@ -99,13 +99,13 @@ final class OutputCheck implements RecordPrinter {
     public Optional<String> notice() {
         List<String> problems = new ArrayList<>();
         if (nulls > 0) {
-            problems.add(Units.grouped(nulls) + (nulls == 1 ? " null looks" : " nulls look") + " like empty text here");
+            problems.add(Units.grouped(nulls) + (nulls == 1 ? " null was" : " nulls were") + " printed as empty text");
         }
         if (torn > 0) {
-            problems.add(Units.grouped(torn) + (torn == 1 ? " text holds" : " texts hold") + " a delimiter");
+            problems.add(Units.grouped(torn) + (torn == 1 ? " field contains" : " fields contain") + " a delimiter");
         }
         return problems.isEmpty()
                 ? Optional.empty()
-                : Optional.of(String.join(", ", problems) + "; -o jsonl tells everything apart");
+                : Optional.of(String.join(", ", problems) + "; use -o jsonl for unambiguous output");
     }
 }

@@ -33,26 +33,28 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "produce",
         description = {
-            "Append records to a topic: one VALUE, or each line of a file or of standard input.",
-            "Bytes are taken as they are; a carriage return belongs to the record. Exit code 0 means that every"
-                    + " record was acknowledged.",
+            "Write records to a topic.",
+            "The command sends one VALUE, or each line of a file or of standard input. It sends the bytes unchanged, so a carriage return is part of the record."
+                    + " The exit code is 0 only if every record was acknowledged (with --acks 0: sent).",
         },
+        footerHeading = "%nExamples:%n",
         footer = {
-            "",
-            "Formats (-f) say how input is cut into records:",
-            "  %%k key   %%v value   %%p partition   %%d timestamp in ms   %%H number of headers",
-            "  %%K %%V length in bytes of the key or value that follows, -1 for null",
-            "  %%h{...} how each header is written, with %%k %%v %%K %%V",
-            "  \\n \\t \\r \\0 \\\\ \\xHH   %%%% a percent sign",
-            "  jsonl  whole records, as varve consume -o jsonl and varve debug dump-records print them",
-            "",
-            "A record without a value deletes its key from a compacted topic: --tombstone, a length of -1, or",
-            "\"value\":null in jsonl.",
-            "",
-            "  varve produce orders -k order-1 '{\"id\":1}'",
-            "  varve produce orders -k order-1 --tombstone",
+            "  varve produce orders -k order-1 -H source=web '{\"id\":1}'",
+            "  # Send each line of a file as a record.",
             "  varve produce logs --from-file /var/log/syslog",
+            "  # Read tab-separated keys and values.",
             "  printf 'k1\\tv1\\n' | varve produce orders -f '%%k\\t%%v\\n'",
+            "  # Delete a key from a compacted topic.",
+            "  varve produce orders -k order-1 --tombstone",
+            "",
+            "Format fields (-f):",
+            "  %%k %%v                   key, value",
+            "  %%p %%d                   partition, timestamp in ms",
+            "  %%K %%V                   length in bytes of the key or value that follows;",
+            "                          -1 for null, which makes a value a tombstone",
+            "  %%H                      number of headers that follow",
+            "  %%h{...}                 the format of each header, with %%k %%v %%K %%V",
+            "  \\n \\t \\r \\0 \\\\ \\xHH %%%%  escapes; %%%% is a percent sign",
         })
 public final class ProduceCommand implements Callable<Integer> {
     /** At least, for many records: a shorter --timeout is meant for answers, and they take their time. */
@@ -63,31 +65,39 @@ public final class ProduceCommand implements Callable<Integer> {
     @Mixin
     private ConnectionOptions connection = new ConnectionOptions();
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "Name of the topic.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic to write to. It must exist.")
     private String topic = "";
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "VALUE", description = "The value of a single record.")
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "VALUE",
+            description = "The value of a single record (default: read records from --from-file or standard input).")
     private @Nullable String value;
 
-    @Option(names = "--tombstone", description = "A single record without a value: it deletes the key of -k.")
+    @Option(
+            names = "--tombstone",
+            description =
+                    "Send a single record with a null value, which deletes its key from a compacted topic. Needs -k.")
     private boolean tombstone;
 
     @Option(
             names = {"-k", "--key"},
             paramLabel = "KEY",
-            description = "Key of every record that has none.")
+            description = "The key of every record that has none in the input (default: no key).")
     private @Nullable String key;
 
     @Option(
             names = {"-H", "--header"},
             paramLabel = "KEY=VALUE",
-            description = "A header of every record; may be repeated.")
+            description = "Add this header to every record. May be repeated.")
     private List<String> headers = new ArrayList<>();
 
     @Option(
             names = {"-p", "--partition"},
             paramLabel = "N",
-            description = "The partition (default: by the key; without a key, spread).")
+            description =
+                    "The partition of every record that has none in the input (default: chosen by the key's hash; records without a key are spread over all partitions).")
     private @Nullable Integer partition;
 
     @Option(
@@ -95,23 +105,29 @@ public final class ProduceCommand implements Callable<Integer> {
             paramLabel = "0|1|all",
             defaultValue = "all",
             converter = AcksOption.class,
-            description = "Who must have a record before it counts (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Wait for no acknowledgement (0), for the leader (1), or for the in-sync replicas (default: ${DEFAULT-VALUE}).")
     private Acks acks = Acks.ALL;
 
-    @Option(names = "--from-file", paramLabel = "FILE", description = "Read records from a file; - is standard input.")
+    @Option(
+            names = "--from-file",
+            paramLabel = "FILE",
+            description = "Read records from this file, or from standard input if FILE is - (default: standard input).")
     private @Nullable Path file;
 
     @Option(
             names = {"-f", "--format"},
             paramLabel = "FORMAT|jsonl",
-            description = "How input is cut into records (default: '%%v\\n', a line is a record).")
+            description =
+                    "How to split the input into records: a format with the fields listed below, or jsonl for the output of `varve consume -o jsonl`"
+                            + " and `varve debug dump-records` (default: '%%v\\n', one record per line).")
     private @Nullable String format;
 
     @Option(
             names = {"-z", "--compression"},
             paramLabel = "CODEC",
             defaultValue = "none",
-            description = "none, gzip, snappy, lz4 or zstd (default: ${DEFAULT-VALUE}).")
+            description = "The compression codec: none, gzip, snappy, lz4 or zstd (default: ${DEFAULT-VALUE}).")
     private Codec codec = Codec.NONE;
 
     public ProduceCommand(Console console) {
@@ -167,11 +183,11 @@ public final class ProduceCommand implements Callable<Integer> {
                 ? "a VALUE"
                 : file != null ? "--from-file" : format != null ? "--format" : null;
         if ((value != null || tombstone) && other != null) {
-            throw CommandFailure.usage(what + " cannot go with " + other, "leave one of them away");
+            throw CommandFailure.usage(what + " cannot be combined with " + other, "omit one of them");
         }
         if (tombstone && key == null) {
             throw CommandFailure.usage(
-                    "--tombstone needs the key that it deletes", "for example -k order-1 --tombstone");
+                    "--tombstone needs the key to delete", "add -k KEY, as in -k order-1 --tombstone");
         }
     }
 
@@ -190,7 +206,7 @@ public final class ProduceCommand implements Callable<Integer> {
     private static Header header(String text) {
         int equals = text.indexOf('=');
         if (equals < 1) {
-            throw CommandFailure.usage("the header '" + text + "' is not KEY=VALUE", "for example -H source=cli");
+            throw CommandFailure.usage("the header '" + text + "' is not KEY=VALUE", "write it as in -H source=cli");
         }
         return Header.of(text.substring(0, equals), text.substring(equals + 1));
     }

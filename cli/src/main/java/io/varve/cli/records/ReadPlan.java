@@ -44,11 +44,12 @@ record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean
             long watermark = bounds.end(partition);
             long begin = begins.getOrDefault(partition, 0L);
             if (begin < start) {
-                notices.add(partition + " begins at " + start + ": the records from " + begin + " on are deleted");
+                notices.add(partition + " begins at offset " + start + ": the earlier records, from offset " + begin
+                        + ", have been deleted");
                 begin = start;
             }
             if (begin > watermark) {
-                notices.add(partition + " ends at " + watermark + ", before " + begin);
+                notices.add(partition + " ends at offset " + watermark + ", before the requested offset " + begin);
             }
             long end = request.follow() ? Long.MAX_VALUE : Math.min(ends.getOrDefault(partition, 0L), watermark);
             if (begin < end) {

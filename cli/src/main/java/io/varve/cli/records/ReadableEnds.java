@@ -46,7 +46,7 @@ final class ReadableEnds {
         Map<TopicPartition, Long> ends = new LinkedHashMap<>();
         if (stale && readable.size() == partitions.size() && (!latest.isDone() || latest.isCompletedExceptionally())) {
             notices.accept(
-                    "a leader has no contact with the controller: this reads the records that it has committed, and a newer leader may have more");
+                    "a leader has no contact with the controller, so this command reads up to that leader's high watermark; a newer leader may have more records");
             readable.forEach(
                     (partition, seen) -> ends.put(partition, seen.offsets().highWatermark()));
             return ends;
@@ -57,7 +57,7 @@ final class ReadableEnds {
                     "LEADER_NOT_AVAILABLE",
                     "only %d of the %d partitions have a leader that answers, and there is no contact with the controller"
                             .formatted(readable.size(), partitions.size()),
-                    commandsFor(readable.keySet()) + "; varve cluster health names the nodes to start");
+                    commandsFor(readable.keySet()) + "; run varve cluster health to see which nodes to start");
         }
         latest.join().forEach((partition, found) -> ends.put(partition, found.offset()));
         return ends;

@@ -156,7 +156,7 @@ final class Reading {
                         .allMatch(entry -> consumer.position(entry.getKey())
                                 >= entry.getValue().endSoFar())) {
             toldWaiting = true;
-            console.err().println("note: at the end, waiting for more records; Ctrl-C ends");
+            console.err().println("note: reached the end, waiting for more records; press Ctrl-C to stop");
         }
     }
 
@@ -179,10 +179,10 @@ final class Reading {
         return new CommandFailure(
                 ExitStatus.UNAVAILABLE,
                 "REQUEST_TIMED_OUT",
-                "no record of " + waiting + " for " + Units.span(patience.toMillis()) + ", at offset " + position
-                        + " of " + end,
-                "varve partition list " + waiting.topic()
-                        + " shows who leads it; --timeout or VARVE_TIMEOUT waits longer");
+                "received no record from " + waiting + " for " + Units.span(patience.toMillis()) + ", at offset "
+                        + position + " of " + end,
+                "check the partition's leader with varve partition list " + waiting.topic()
+                        + "; to wait longer, raise --timeout or VARVE_TIMEOUT");
     }
 
     static long length(byte @Nullable [] content) {

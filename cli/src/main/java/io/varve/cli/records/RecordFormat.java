@@ -87,8 +87,9 @@ final class RecordFormat {
             // Without transactions the last stable offset is the high watermark.
             case ']', '|' -> number(field, from -> Long.toString(from.log().highWatermark()));
             default ->
-                throw new InvalidFormatException("unknown field " + field.text()
-                        + " in the format: %t %k %v %h %p %o %e %d %i, %T %K %V %H, %[ %] %| and %% are known");
+                throw new InvalidFormatException(
+                        "unknown field " + field.text()
+                                + " in the format: the valid fields are %t %k %v %h %p %o %e %d %i, %T %K %V %H, %[ %] %| and %%");
         };
     }
 
@@ -98,7 +99,7 @@ final class RecordFormat {
 
     private static Piece number(FormatToken.Field field, Text text) {
         if (!field.modifier().isEmpty()) {
-            throw new InvalidFormatException(field.text() + ": %" + field.letter() + " takes nothing in braces");
+            throw new InvalidFormatException(field.text() + ": %" + field.letter() + " does not accept braces");
         }
         return text(text);
     }
@@ -114,7 +115,7 @@ final class RecordFormat {
                 };
             case "hex" -> encoded(bytes, HexFormat.of()::formatHex);
             case "base64" -> encoded(bytes, Base64.getEncoder()::encodeToString);
-            default -> throw new InvalidFormatException(field.text() + ": only {hex} and {base64} are known here");
+            default -> throw new InvalidFormatException(field.text() + ": only {hex} and {base64} are valid here");
         };
     }
 
@@ -134,7 +135,7 @@ final class RecordFormat {
             case "rfc3339" -> from -> rfc3339(from.record().timestampMs());
             default ->
                 throw new InvalidFormatException(
-                        field.text() + ": only {millis}, {seconds} and {rfc3339} are known here");
+                        field.text() + ": only {millis}, {seconds} and {rfc3339} are valid here");
         };
     }
 
@@ -151,7 +152,7 @@ final class RecordFormat {
         allowed.removeIf(token -> token instanceof FormatToken.Literal
                 || (token instanceof FormatToken.Field f && "kvKV".indexOf(f.letter()) >= 0));
         if (!allowed.isEmpty()) {
-            throw new InvalidFormatException(field.text() + ": only %k, %v, %K and %V are known inside %h{...}");
+            throw new InvalidFormatException(field.text() + ": only %k, %v, %K and %V are valid inside %h{...}");
         }
         RecordFormat each = parse(inner);
         return (from, to) -> {

@@ -26,13 +26,13 @@ record RecordInput(InputStream stream, String name, long sizeBytes) implements A
     static RecordInput open(@Nullable Path file, Console console) throws IOException {
         if (file == null || file.toString().equals("-")) {
             if (console.inputIsTerminal()) {
-                console.err().println("reading records from the terminal, one per line; Ctrl-D ends");
+                console.err().println("reading records from the terminal, one per line; press Ctrl-D to finish");
                 return new RecordInput(new TerminalLines(console.in()), "standard input", 0);
             }
             return new RecordInput(console.in(), "standard input", 0);
         }
         if (Files.isDirectory(file)) {
-            throw CommandFailure.usage(file + " is a directory", "--from-file takes one file");
+            throw CommandFailure.usage(file + " is a directory", "give --from-file the path of one file");
         }
         try {
             return new RecordInput(Files.newInputStream(file), file.toString(), Files.size(file));
@@ -44,7 +44,10 @@ record RecordInput(InputStream stream, String name, long sizeBytes) implements A
                     "the path is relative to " + Path.of("").toAbsolutePath());
         } catch (AccessDeniedException e) {
             throw new CommandFailure(
-                    ExitStatus.DENIED, "FILE_NOT_READABLE", "the file " + file + " may not be read", "check its mode");
+                    ExitStatus.DENIED,
+                    "FILE_NOT_READABLE",
+                    "cannot read " + file + ": permission denied",
+                    "check the file's permissions");
         }
     }
 

@@ -100,7 +100,7 @@ final class RecordParse {
     private byte[] upTo(byte[] delimiter, FormatToken.Field field, boolean orEnd) throws IOException {
         byte[] content = scanner.until(delimiter);
         if (!orEnd && (!scanner.sawDelimiter() || holdsAnEnd(content))) {
-            throw invalid("the record ends before the delimiter behind " + field.text());
+            throw invalid("the record ends before the delimiter after " + field.text());
         }
         return content;
     }
@@ -157,12 +157,12 @@ final class RecordParse {
             throw invalid("the input ends within a delimiter");
         }
         if (!Arrays.equals(found, literal.bytes())) {
-            throw invalid("a delimiter is not where the lengths say");
+            throw invalid("a delimiter is missing at the position that the lengths indicate");
         }
     }
 
     private RecordSource.InvalidInputException invalid(String what) {
         return new RecordSource.InvalidInputException(
-                "record " + number + " does not fit the format '" + format + "': " + what);
+                "record " + number + " does not match the format '" + format + "': " + what);
     }
 }

@@ -30,8 +30,8 @@ final class TerminalLines extends FilterInputStream {
         for (int i = offset; i < offset + read; i++) {
             if (target[i] == '\n' && lineBytes == LONGEST) {
                 throw new RecordSource.InvalidInputException(
-                        "a line of 4,095 bytes, which is all that a terminal hands on of one: the rest is lost",
-                        "put it into a file and give that: --from-file FILE");
+                        "a line reached the terminal's limit of 4,095 bytes, and the terminal discards anything beyond it",
+                        "write the records to a file, and use --from-file FILE");
             }
             lineBytes = target[i] == '\n' ? 0 : lineBytes + 1;
         }

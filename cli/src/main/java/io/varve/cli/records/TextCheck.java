@@ -28,15 +28,16 @@ final class TextCheck {
         String wide = closing.contains("\0") ? null : wideEncoding(ahead);
         if (wide != null) {
             throw new RecordSource.InvalidInputException(
-                    "this is " + wide + ", where a line feed is not one byte",
-                    "iconv -f " + wide + " -t UTF-8 FILE | varve produce TOPIC");
+                    "the input is " + wide + ", which cannot be split into records because a line feed is not one byte",
+                    "convert it first: iconv -f " + wide + " -t UTF-8 FILE | varve produce TOPIC");
         }
         if (!ends && closing.matches("\\r|\\r?\\n")) {
             checkLineEnds(ahead, closing);
         }
         if (closing.equals("\n") && isBefore(ahead, '\r', '\n')) {
-            notices.accept("the lines end in \\r\\n, and the \\r is part of each record; a format that ends in \\r\\n,"
-                    + " such as -f '%v\\r\\n', leaves it away");
+            notices.accept(
+                    "the lines end in \\r\\n, and the \\r is part of each record; to drop it, use a format that ends in \\r\\n,"
+                            + " such as -f '%v\\r\\n'");
         }
         if (ahead.remaining() >= BYTE_ORDER_MARK.length
                 && ahead.slice(0, BYTE_ORDER_MARK.length).equals(ByteBuffer.wrap(BYTE_ORDER_MARK))) {
@@ -55,8 +56,9 @@ final class TextCheck {
                 throw new RecordSource.InvalidInputException(
                         "the lines end in " + name + " and not in "
                                 + closing.replace("\r", "\\r").replace("\n", "\\n")
-                                + ": all of them would be one record",
-                        "end the format in it: -f '%v" + name + "'; -f %v takes everything as one record");
+                                + ", so the whole input would become one record",
+                        "use -f '%v" + name
+                                + "' to split at these line ends, or -f %v to send the whole input as one record");
             }
         }
     }

@@ -29,7 +29,8 @@ public final class TopicLookup {
 
     private static CommandFailure withWayOut(CommandFailure failure, String topic) {
         return failure.status() == ExitStatus.NOT_FOUND
-                ? failure.withHint("varve topic create " + topic + " makes it, varve topic list shows what is there")
+                ? failure.withHint(
+                        "create it with varve topic create " + topic + ", or list the topics with varve topic list")
                 : failure;
     }
 
@@ -39,7 +40,7 @@ public final class TopicLookup {
                 "NOT_FOUND",
                 "UNKNOWN_TOPIC_OR_PARTITION",
                 "topic " + topic + " has no partition " + partition,
-                count == 1 ? "it has partition 0 only" : "it has the partitions 0 to " + (count - 1),
+                count == 1 ? "use partition 0, the topic's only partition" : "use a partition from 0 to " + (count - 1),
                 Map.of("topic", topic, "partition", String.valueOf(partition)));
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Producing and consuming from the command line: record formats, positions, line reading. Records are bytes here, never
- * decoded but for JSON output.
+ * {@code varve produce} and {@code varve consume}: input and output formats, start and end positions, and line splitting.
+ * Keys and values are handled as bytes, and are decoded only for JSON.
  */
 @NullMarked
 package io.varve.cli.records;

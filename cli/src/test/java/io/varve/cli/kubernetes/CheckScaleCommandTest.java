@@ -15,9 +15,9 @@ class CheckScaleCommandTest {
     @Test
     void shouldRefuseToDeleteANodeWithReplicasOrAVote() {
         assertThatThrownBy(() -> CheckScaleCommand.requireUnused(NODES, 4, 3))
-                .hasMessage("going from 4 to 3 nodes would stop node 4, which has 7 replicas");
+                .hasMessage("going from 4 to 3 nodes would stop node 4, which hosts 7 replicas");
         assertThatThrownBy(() -> CheckScaleCommand.requireUnused(NODES, 6, 4))
-                .hasMessage("going from 6 to 4 nodes would stop node 5, which has 0 replicas and a vote");
+                .hasMessage("going from 6 to 4 nodes would stop node 5, which hosts 0 replicas and is a voter");
     }
 
     @Test

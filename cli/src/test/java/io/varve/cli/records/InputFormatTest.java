@@ -98,12 +98,12 @@ class InputFormatTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            %H %h{%k=%v,}%v\\n | 1 ab\\n1 c=d,x\\n | record 1 | ends before the delimiter behind %k
-            %k\\t%v\\n  | a\\tb\\nc\\nd\\te\\n | record 2   | ends before the delimiter behind %k
-            %k\\t%v\\n  | a                  | record 1   | ends before the delimiter behind %k
+            %H %h{%k=%v,}%v\\n | 1 ab\\n1 c=d,x\\n | record 1 | ends before the delimiter after %k
+            %k\\t%v\\n  | a\\tb\\nc\\nd\\te\\n | record 2   | ends before the delimiter after %k
+            %k\\t%v\\n  | a                  | record 1   | ends before the delimiter after %k
             %V,%v       | x,abc              | record 1   | 'x' is not a number for %V
             %V,%v       | 5,abc              | record 1   | ends within the 5 bytes of %v
-            %V,%v;      | 2,abc              | record 1   | a delimiter is not where the lengths say
+            %V,%v;      | 2,abc              | record 1   | a delimiter is missing at the position that the lengths indicate
             %p %v\\n    | 1 a\\n-1 b\\n      | record 2   | '-1' is not a number for %p
             """)
     void shouldNameTheRecordThatDoesNotFit(String format, String input, String record, String what) {

@@ -49,22 +49,22 @@ class JsonInputTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            {"vaule":"v"}                        | there is no field "vaule"; known are headers, key,
-            {"key":"k"}                          | it has no value; "value":null is a record without one
-            {"value":{"id":1}}                   | "value" is not text
-            {"value":5}                          | "value" is not text
+            {"vaule":"v"}                        | unknown field "vaule"; the valid fields are headers, key,
+            {"key":"k"}                          | it has no value; for a tombstone, write "value":null
+            {"value":{"id":1}}                   | "value" must be a string
+            {"value":5}                          | "value" must be a string
             {"value":"a","value":"b"}            | Duplicate field 'value'
             {"value":"a","valueBase64":"YQ=="}   | it has both "value" and "valueBase64"
-            {"valueBase64":"%"}                  | it is not JSON
-            {"value":"\\ud800"}                  | holds half a character
-            {"value":"a","partition":"1"}        | "partition" is "1" and not a number
-            {"value":"a","timestamp":5}          | "timestamp" is 5 and not like "2026-01-31T12:00:00.000Z"
-            {"value":"a","timestampMs":1.5}      | "timestampMs" is 1.5 and not a number
+            {"valueBase64":"%"}                  | it is not valid JSON
+            {"value":"\\ud800"}                  | contains an incomplete character
+            {"value":"a","partition":"1"}        | "partition" must be an integer, not "1"
+            {"value":"a","timestamp":5}          | "timestamp" must be a time such as "2026-01-31T12:00:00.000Z", not 5
+            {"value":"a","timestampMs":1.5}      | "timestampMs" must be a number of milliseconds, not 1.5
             {"value":"a","headers":{"a":"b"}}    | "headers" is not an array
             {"value":"a","headers":[{}]}         | a header has no "key"
-            {"value":"a"                         | the input ends within it
+            {"value":"a"                         | the input ends in the middle of the record
             [1]                                  | it is not an object
-            hello                                | it is not JSON
+            hello                                | it is not valid JSON
             """)
     void shouldRefuseWhatItWouldMisread(String line, String problem) {
         assertThatThrownBy(() -> input(line).next())

@@ -71,8 +71,8 @@ class RecordCopyTest {
         }
 
         assertThat(printer.notice())
-                .contains("1 null looks like empty text here, 2 texts hold a delimiter;"
-                        + " -o jsonl tells everything apart");
+                .contains("1 null was printed as empty text, 2 fields contain a delimiter;"
+                        + " use -o jsonl for unambiguous output");
     }
 
     private static void checkCopy(long seed, Printing printing, Reading reading) throws IOException {

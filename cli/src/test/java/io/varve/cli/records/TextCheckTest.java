@@ -25,11 +25,11 @@ class TextCheckTest {
     @Test
     void shouldRefuseTextWhoseLineFeedsAreTwoBytes() {
         String lines = "one\r\ntwo\r\n";
-        checkRefused("%v\\n", ("\ufeff" + lines).getBytes(UTF_16LE), "this is UTF-16,");
-        checkRefused("%v\\n", ("\ufeff" + lines).getBytes(UTF_16BE), "this is UTF-16,");
-        checkRefused("%k\\t%v\\n", "k\tv\n".getBytes(UTF_16LE), "this is UTF-16LE,");
-        checkRefused("%v\\n", lines.getBytes(UTF_16BE), "this is UTF-16BE,");
-        checkRefused("%v\\n", ("\ufeff" + lines).getBytes(Charset.forName("UTF-32LE")), "this is UTF-32,");
+        checkRefused("%v\\n", ("\ufeff" + lines).getBytes(UTF_16LE), "the input is UTF-16,");
+        checkRefused("%v\\n", ("\ufeff" + lines).getBytes(UTF_16BE), "the input is UTF-16,");
+        checkRefused("%k\\t%v\\n", "k\tv\n".getBytes(UTF_16LE), "the input is UTF-16LE,");
+        checkRefused("%v\\n", lines.getBytes(UTF_16BE), "the input is UTF-16BE,");
+        checkRefused("%v\\n", ("\ufeff" + lines).getBytes(Charset.forName("UTF-32LE")), "the input is UTF-32,");
     }
 
     @ParameterizedTest
