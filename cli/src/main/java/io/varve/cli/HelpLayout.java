@@ -43,12 +43,12 @@ final class HelpLayout {
             wrap("Alias: ", String.join(", ", help.aliases()));
         }
         text.append('\n');
-        description(help.description());
+        paragraphs(help.description());
         commands(help.commandGroups());
         sections(help.sections());
         if (!help.notes().isEmpty()) {
             text.append('\n');
-            help.notes().forEach(this::paragraph);
+            paragraphs(help.notes());
         }
         if (!help.examples().isEmpty()) {
             heading("Examples");
@@ -57,7 +57,8 @@ final class HelpLayout {
         return text.toString();
     }
 
-    private void description(List<String> paragraphs) {
+    /** An empty line separates paragraphs, and indented lines stay with the paragraph before them. */
+    private void paragraphs(List<String> paragraphs) {
         List<String> lines = paragraphs.stream().filter(line -> !line.isEmpty()).toList();
         for (int i = 0; i < lines.size(); i++) {
             if (i > 0 && !lines.get(i).startsWith(" ")) {

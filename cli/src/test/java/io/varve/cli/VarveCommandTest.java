@@ -45,8 +45,8 @@ class VarveCommandTest {
             help topic craete         | 'craete' is not a command of varve topic      | did you mean varve topic create?
             produce t --tombstone     | --tombstone needs the key to delete           | add -k KEY, as in -k order-1 --tombstone
             config exlpain            | 'exlpain' is not a command of varve config    | did you mean varve config explain?
-            cert node 1 --names a:7171 | 'a:7171' is no name of a host                | names and addresses alone, without a port: log-1.example,10.0.0.1
-            cert node 0 --names a     | nodes are numbered from 1 on, but this is 0   | varve broker list has them
+            cert node 1 --names a:7171 | 'a:7171' is not a host name or an IP address                | write host names and addresses without a port: log-1.example,10.0.0.1
+            cert node 0 --names a     | node ids begin at 1, but the id is 0   | list the node ids with varve broker list
             topic list --ca none.crt  | there is no file none.crt                     | set --ca or VARVE_CA to the cluster's ca.crt, which comes from varve cert ca or from your own CA
             local                     | varve local needs a command: up, status, down | see varve local --help
             """)
@@ -79,7 +79,7 @@ class VarveCommandTest {
             consume t -f %q                 | USAGE | unknown field %q in the format
             topic create t -p many          | USAGE | many
             topic create t --assignment 1,x | USAGE | '1,x' is not an assignment
-            topic create t --assignment 1,2 -p 2 | USAGE | --assignment says how many partitions
+            topic create t --assignment 1,2 -p 2 | USAGE | --assignment already sets the number of partitions
             partition state t:x             | USAGE | 't:x' is not a partition
             partition transfer-leader t --to 2 | USAGE | 't' is a topic, but a partition is needed
             partition elect-preferred       | USAGE | needs partitions or --all
@@ -88,12 +88,12 @@ class VarveCommandTest {
             topic list -r (                 | USAGE | '(' is not a regular expression
             topic list -o xml               | USAGE | xml
             topic delete t                  | USAGE | This needs confirmation, but there is no terminal
-            topic alter t                   | USAGE | nothing is to be changed
+            topic alter t                   | USAGE | no change is given
             topic alter t --set retention.ms | USAGE | 'retention.ms' is not KEY=VALUE
             topic alter t --set a=1 --set a=2 | USAGE | a is set twice
-            topic alter t --set a=1 --partitions 3 | USAGE | one at a time
+            topic alter t --set a=1 --partitions 3 | USAGE | cannot be changed in the same command
             topic alter t --partitions -3   | USAGE | cannot have -3 partitions
-            reassign apply plan.json --replicas 3 | USAGE | a file says itself what moves where
+            reassign apply plan.json --replicas 3 | USAGE | a plan file cannot be combined with
             reassign cancel                 | USAGE | needs partitions or --all
             reassign apply --throttle fast  | USAGE | 'fast' is not a size
             partition move t --to 1         | USAGE | a partition is needed
@@ -101,9 +101,9 @@ class VarveCommandTest {
             topic trim t                    | USAGE | needs --before
             topic trim t --before yesterday | USAGE | 'yesterday' is not a position
             topic trim t:x --before end     | USAGE | 't:x' is not a partition
-            config get topik t              | USAGE | 'topik' has no configs
-            config get broker one           | USAGE | 'one' is not the number of a node
-            config set broker 1 io.threads=4 | USAGE | the settings of node 1 are in its file
+            config get topik t              | USAGE | 'topik' is not a resource type that has configs
+            config get broker one           | USAGE | 'one' is not a node id
+            config set broker 1 io.threads=4 | USAGE | the settings of node 1 come from its configuration file
             local up --nodes 10             | USAGE | a local cluster has 1 to 9 nodes, not 10
             local up --port-base 70000      | USAGE | --port-base must be from 1 to 65326, not 70000
             bench produce --size 1parsec    | USAGE | '1parsec' is not a size

@@ -83,7 +83,7 @@ class CliReferenceTest {
             """;
 
     /** Text that Markdown shows as code: a span in backticks, a format in quotes, an option, a variable or a setting. */
-    private static final Pattern CODE_OR_MARKUP = Pattern.compile("`[^`]+`|('%[^']*'|\\bVARVE_[A-Z_]+"
+    private static final Pattern CODE_OR_MARKUP = Pattern.compile("`[^`]+`|('%[^']*'|\\bVARVE_[A-Z_]+(?:<\\w+>)?"
             + "|(?<![\\w-])--?[a-zA-Z][\\w-]*(?:=[\\w.]*\\w)?|(?<![\\w/.])[a-z]+(?:\\.[a-z]+)+(?:=\\w+)?(?![\\w/]))"
             + "|([\\\\*<\\[~])");
 
