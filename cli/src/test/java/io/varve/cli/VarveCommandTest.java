@@ -47,7 +47,7 @@ class VarveCommandTest {
             config exlpain            | 'exlpain' is not a command of varve config    | did you mean varve config explain?
             cert node 1 --names a:7171 | 'a:7171' is not a host name or an IP address                | write host names and addresses without a port: log-1.example,10.0.0.1
             cert node 0 --names a     | node ids begin at 1, but the id is 0   | list the node ids with varve broker list
-            topic list --ca none.crt  | there is no file none.crt                     | set --ca or VARVE_CA to the cluster's ca.crt, which comes from varve cert ca or from your own CA
+            topic list --ca none.crt  | the file none.crt does not exist              | set --ca or VARVE_CA to the cluster's ca.crt, which comes from varve cert ca or from your own CA
             local                     | varve local needs a command: up, status, down | see varve local --help
             """)
     void shouldNameTheMistakeAndTheWayOut(String line, String sentence, String hint) {
