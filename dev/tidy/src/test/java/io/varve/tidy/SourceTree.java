@@ -47,7 +47,11 @@ final class SourceTree {
     }
 
     boolean has(String name) {
-        return Files.exists(root.resolve(name));
+        return Files.exists(resolve(name));
+    }
+
+    Path resolve(String name) {
+        return root.resolve(name);
     }
 
     /** As a reader would name it. */

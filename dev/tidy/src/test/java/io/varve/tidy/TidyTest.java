@@ -148,7 +148,7 @@ class TidyTest {
                 .collect(Collectors.toSet());
         List<String> gone = new ArrayList<>();
         TREE.textFiles().stream()
-                .filter(file -> TREE.name(file).matches("docs/(write-path|threads)[.]md"))
+                .filter(file -> TREE.name(file).matches("docs/internals/(write-path|threads)[.]md"))
                 .forEach(file -> CLASS_IN_DOCUMENT
                         .matcher(SourceTree.text(file))
                         .results()

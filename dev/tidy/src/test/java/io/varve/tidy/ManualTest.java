@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.tidy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Checks that the manual's pages can be reached, and that links to them lead somewhere. */
+class ManualTest {
+    private static final Pattern CITED_SECTION = Pattern.compile("\\bdocs/[\\w/-]+[.]md#[\\w-]+");
+
+    private static final SourceTree TREE = SourceTree.ofThisRepository();
+    private static final List<Path> FILES = TREE.textFiles();
+    private static final List<Path> PAGES =
+            FILES.stream().filter(file -> file.toString().endsWith(".md")).toList();
+
+    @Test
+    void shouldLinkOnlyToFilesAndHeadingsThatExist() {
+        List<String> broken = new ArrayList<>();
+        for (Path page : PAGES) {
+            MarkdownLinks.localTargets(SourceTree.text(page)).stream()
+                    .filter(target -> !exists(page, target))
+                    .forEach(target -> broken.add(TREE.name(page) + ": " + target));
+        }
+        assertThat(broken).as("links to files or headings that do not exist").isEmpty();
+    }
+
+    @Test
+    void shouldCiteOnlyHeadingsThatExistInMessagesAndComments() {
+        List<String> broken = new ArrayList<>();
+        for (Path file : FILES) {
+            CITED_SECTION
+                    .matcher(SourceTree.text(file))
+                    .results()
+                    .filter(cited -> !exists(TREE.resolve("README.md"), cited.group()))
+                    .forEach(cited -> broken.add(TREE.name(file) + ": " + cited.group()));
+        }
+        assertThat(broken).as("citations of headings that do not exist").isEmpty();
+    }
+
+    @Test
+    void shouldListEveryPageInAnIndex() {
+        List<Path> listed = new ArrayList<>(List.of(TREE.resolve("docs/README.md")));
+        for (Path index : List.of(TREE.resolve("docs/README.md"), TREE.resolve("docs/adr/README.md"))) {
+            MarkdownLinks.localTargets(SourceTree.text(index))
+                    .forEach(target -> listed.add(index.resolveSibling(target).normalize()));
+        }
+        assertThat(PAGES)
+                .filteredOn(page -> TREE.name(page).startsWith("docs/"))
+                .isSubsetOf(listed);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"console", "containers", "kafka", "kubernetes", "operations", "security"})
+    void shouldKeepThePathOfAPageThatAReleaseCites(String page) {
+        assertThat(TREE.resolve("docs/" + page + ".md")).exists();
+    }
+
+    @Test
+    void shouldReadLinksAndHeadingsAsGitHubDoes() {
+        String page = """
+                # Set `min.insync.replicas`, or not?
+                ## Steps
+                ## Steps
+                See [this](a.md#b), ![that](c.png), [elsewhere](https://example.com) and `x[0](y)`.
+                ```
+                # A comment with a [link](d.md)
+                ```
+                """;
+
+        assertThat(MarkdownLinks.localTargets(page)).containsExactly("a.md#b", "c.png");
+        assertThat(MarkdownLinks.anchors(page))
+                .containsExactlyInAnyOrder("set-mininsyncreplicas-or-not", "steps", "steps-1");
+    }
+
+    private static boolean exists(Path from, String target) {
+        String[] parts = target.split("#", 2);
+        Path file = parts[0].isEmpty() ? from : from.resolveSibling(parts[0]);
+        if (parts.length == 1) {
+            return Files.exists(file);
+        }
+        return Files.isRegularFile(file)
+                && MarkdownLinks.anchors(SourceTree.text(file)).contains(parts[1]);
+    }
+}
