@@ -22,6 +22,7 @@ class PackagesIT {
     private static final String DATA = "data-0.1.0.tar.gz";
 
     private static final String WITHOUT_SYSTEMD = """
+            export VARVE_ARCHIVES=/nonexistent # Only the other test needs CDS archives, which take a minute to create.
             service() {
               su -s /bin/bash varve -c 'varve node format --config /etc/varve/node.yaml --ignore-formatted &&
                 exec varve node run --config /etc/varve/node.yaml' >/tmp/node.log 2>&1 &
@@ -54,6 +55,8 @@ class PackagesIT {
                 mkdir '/opt/two words' && tar xzf varve-*.tar.gz -C '/opt/two words'
                 ln -s '/opt/two words/'varve-*/bin/varve /usr/local/bin/varve
                 useradd -m somebody
+                # At the lowest priority, the creation of the CDS archives would starve beside other tests.
+                printf '#!/bin/sh\\nshift 2; exec "$@"\\n' >/usr/local/bin/nice && chmod +x /usr/local/bin/nice
                 """);
 
         assertThat(runAsSomebody("varve local up && varve topic create new -r 3 && varve produce new hello"))
