@@ -14,9 +14,14 @@ import io.varve.proto.v1.HeartbeatResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class KafkaGroupsTest {
     private final TestLog log = new TestLog();
@@ -50,6 +55,38 @@ class KafkaGroupsTest {
         all.addAll(partitions(more));
         assertThat(all).containsExactlyInAnyOrder(0, 1, 2, 3, 4, 5);
         assertThat(gaveUp.getMemberEpoch()).isEqualTo(more.getMemberEpoch());
+        assertThat(log.describe("billing").getState()).isEqualTo(GroupState.GROUP_STATE_STABLE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"orders", "orders refunds"})
+    void shouldAssignWhatIsLeftOfATopicThatLostPartitionsInAQuorumRecovery(String topicsOfB) {
+        log.topic("refunds", 1);
+        Map<String, Integer> epochs = new TreeMap<>();
+        Map<String, GroupPartitions> owned = new TreeMap<>();
+        BiConsumer<String, HeartbeatResponse> learn = (member, response) -> {
+            epochs.put(member, response.getMemberEpoch());
+            if (response.hasAssignment()) {
+                owned.put(member, response.getAssignment());
+            }
+        };
+        Runnable settle = () -> {
+            for (String member : List.of("a", "b", "a", "b", "a", "b", "a", "b")) {
+                learn.accept(member, beat(member, epochs.get(member), owned.get(member)));
+            }
+        };
+        learn.accept("a", log.join("billing", "a", "orders").get());
+        learn.accept("b", log.join("billing", "b", topicsOfB.split(" ")).get());
+        settle.run();
+
+        log.resize("orders", 2);
+        settle.run();
+
+        assertThat(owned.values().stream()
+                        .flatMap(assignment -> assignment.getTopicsList().stream())
+                        .filter(topic -> topic.getTopic().equals("orders"))
+                        .flatMap(topic -> topic.getPartitionsList().stream()))
+                .containsExactlyInAnyOrder(0, 1);
         assertThat(log.describe("billing").getState()).isEqualTo(GroupState.GROUP_STATE_STABLE);
     }
 

@@ -181,6 +181,12 @@ final class TestLog implements ShardPort {
         topicsChanged();
     }
 
+    /** Changes the number of partitions, and keeps the topic's id. */
+    void resize(String name, int partitions) {
+        topics.computeIfPresent(name, (key, topic) -> new TopicsView.Topic(topic.id(), name, partitions, false));
+        topicsChanged();
+    }
+
     void deleteTopic(String name) {
         topics.remove(name);
         topicsChanged();
