@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
  * thread-safe if several threads share it.
  */
 public interface Serde<T> {
-    /** Serializes a key or value. The caller must not modify the returned array until the send has completed. */
+    /** Serializes a key or value. The producer copies the returned array before {@code send} returns. */
     byte[] serialize(String topic, T value);
 
     /** Deserializes a key or value. The serde owns the array and may keep it. */

@@ -65,6 +65,20 @@ class ProducerTest {
     }
 
     @Test
+    void shouldCopyAReusedArrayEvenBeforeThePartitionsAreKnown() {
+        node.createTopic("t", 1);
+        byte[] reused = new byte[1];
+        try (Producer<byte[], byte[]> p = client.producer(Serde.bytes(), Serde.bytes()).build()) {
+            for (reused[0] = 'a'; reused[0] <= 'c'; reused[0]++) {
+                p.send(ProducerRecord.of("t", reused));
+            }
+            p.flush();
+        }
+
+        assertThat(node.required("t").log(0).values()).containsExactly("a", "b", "c");
+    }
+
+    @Test
     void shouldTellManyInOrderOnOneThreadOfItsOwn() {
         node.createTopic("t", 3);
         List<Integer> told = new CopyOnWriteArrayList<>();

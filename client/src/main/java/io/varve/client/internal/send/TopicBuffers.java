@@ -79,7 +79,7 @@ final class TopicBuffers {
             if (full != null) {
                 return full;
             }
-            if (keep(new KeptRecord(partition, timestampMs, key, value, headers, waiter, bytes, hurry))) {
+            if (keep(new KeptRecord(partition, timestampMs, copy(key), copy(value), headers, waiter, bytes, hurry))) {
                 return null;
             }
             budget.release(bytes);
@@ -88,6 +88,11 @@ final class TopicBuffers {
         return known == null
                 ? Exceptions.of(room.closedBy())
                 : append(known, partition, timestampMs, key, value, headers, waiter, hurry, false);
+    }
+
+    /** The application may reuse its arrays as soon as the send returns. */
+    private static byte @Nullable [] copy(byte @Nullable [] bytes) {
+        return bytes == null ? null : bytes.clone();
     }
 
     private boolean keep(KeptRecord record) {
