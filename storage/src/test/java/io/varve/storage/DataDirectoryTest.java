@@ -56,6 +56,15 @@ class DataDirectoryTest {
     }
 
     @Test
+    void shouldFormatADirectoryThatHoldsOnlyTheNodesCertificates() throws Exception {
+        Files.createDirectories(root.resolve("tls"));
+
+        DataDirectory.format(files, root, Directories.IDENTITY);
+
+        assertThat(DataDirectory.identify(files, root)).isEqualTo(Directories.IDENTITY);
+    }
+
+    @Test
     void shouldRefuseANewerOrDamagedIdentity() throws Exception {
         DataDirectory.format(files, root, Directories.IDENTITY);
         Path meta = root.resolve("meta.properties");

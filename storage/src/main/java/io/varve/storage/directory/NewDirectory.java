@@ -7,17 +7,20 @@ import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.FileStore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Set;
 
 /** A data directory before it is opened: made of an empty one, or asked whose it is. */
 public final class NewDirectory {
+    /** What the file system, the operator's certificates or an interrupted format may have put into a new directory. */
+    private static final Set<String> TOLERATED = Set.of("lost+found", "tls", "raft", "catalogue", "epochs", "logs");
+
     private NewDirectory() {}
 
     public static void format(FileStore files, Path path, DirectoryIdentity identity) throws LogException {
         try {
             files.createDirectories(path);
             for (String name : files.list(path)) {
-                boolean ours = name.equals("raft") || name.equals("lost+found") || name.endsWith(".tmp");
-                if (!ours && !name.equals("catalogue") && !name.equals("epochs") && !name.equals("logs")) {
+                if (!TOLERATED.contains(name) && !name.endsWith(".tmp")) {
                     throw new LogException(
                             Kind.FOREIGN, path + " is not empty: it contains " + name + "; nothing was changed");
                 }
