@@ -93,7 +93,7 @@ class PlacementPlansTest {
                         .build());
         assertThat(plan.getProblemsList())
                 .singleElement()
-                .satisfies(why -> assertThat(why.getMessage()).contains("orders-1 cannot leave node 1"));
+                .satisfies(why -> assertThat(why.getMessage()).contains("orders-1 cannot be moved off node 1"));
     }
 
     @Test

@@ -56,8 +56,8 @@ class DemoIT {
                 .containsPattern("lost +0\n")
                 .containsPattern("duplicated +0\n")
                 .containsPattern("longest pause +[0-9,]+ms")
-                .contains("kill -9 of one of two readers, and of node ")
-                .contains("the other reader goes on with partitions ");
+                .contains("kill -9 of one of two consumers, and of node ")
+                .contains("the other consumer takes over partitions ");
         assertThat(directories()).isEmpty();
         assertThat(leftBehind()).isEmpty();
     }

@@ -55,7 +55,7 @@ class ReplacedVoterIT {
                 String done =
                         new String(Varve.in(directory).ok("quorum", "replace", "2", "-y", "-b", nodes.bootstrap()));
 
-                assertThat(done).contains("nodes 1, 2, 3 vote in the metadata quorum");
+                assertThat(done).contains("the metadata quorum consists of nodes 1, 2, 3");
                 await().atMost(LIMIT).until(() -> reachableVoters(client) == 3);
                 await().atMost(LIMIT)
                         .until(() -> client.admin()

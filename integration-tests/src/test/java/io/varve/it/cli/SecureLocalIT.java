@@ -67,7 +67,7 @@ class SecureLocalIT {
                 "own/tls.key");
         varve.ok("profile", "use", "billing");
         assertThat(varve.run("consume", "secrets").err()).contains("User:CN=billing may not");
-        assertThat(stranger.run("cert", "status", "--profile", "local").text()).contains("by one authority");
+        assertThat(stranger.run("cert", "status", "--profile", "local").text()).contains("from one CA");
 
         // Whoever reads the disk of any node comes in through that node.
         assertThat(new String(varve.ok("user", "list", "--owner", ".varve/local/node-2/data"), UTF_8))

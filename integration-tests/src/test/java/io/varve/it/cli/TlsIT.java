@@ -32,7 +32,7 @@ class TlsIT {
         Varve varve = Varve.in(directory);
         varve.ok("cert", "ca");
         varve.ok("cert", "node", "1", "--names", "localhost,127.0.0.1");
-        assertThat(varve.run("cert", "ca").err()).contains("is there already");
+        assertThat(varve.run("cert", "ca").err()).contains("already exists");
 
         int kafka = Ports.run(1);
         NodeFiles files = NodeFiles.in(directory, directory.resolve("data"));

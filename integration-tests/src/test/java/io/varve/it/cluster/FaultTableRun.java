@@ -121,7 +121,7 @@ public final class FaultTableRun {
     }
 
     private List<Row> rows() {
-        String down = "node 3 does not take part";
+        String down = "node 3 is unavailable";
         return List.of(
                 new Row(
                         "dead",
@@ -155,7 +155,7 @@ public final class FaultTableRun {
                         "disk-full",
                         this::fillDisk,
                         3,
-                        List.of("DISK_FULL", "give it a larger disk"),
+                        List.of("DISK_FULL", "give the node a larger disk"),
                         "the disk of node 3 is full",
                         thirdDisk::giveBack),
                 new Row(

@@ -115,16 +115,16 @@ public final class SecuringRun {
 
     private void changeAuthority() throws IOException {
         trust("old", "new");
-        awaitStatus("none shows it");
+        awaitStatus("no node uses it");
         step("all trust the new authority");
         String before = asOwner("cert status").lines().toList().get(1).strip().split(" +", -1)[2];
         certify("new");
         await().atMost(PATIENCE).until(() -> !asOwner("cert status").contains(before));
-        awaitStatus("none shows it");
+        awaitStatus("no node uses it");
         asOwner("cert revoke -y " + before);
         step("all show it, and an old certificate is revoked");
         trust("new");
-        awaitStatus("by one authority");
+        awaitStatus("from one CA");
         step("nobody trusts the old one");
     }
 

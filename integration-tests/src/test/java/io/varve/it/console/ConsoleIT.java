@@ -37,12 +37,12 @@ class ConsoleIT {
             try (Shop shop = new Shop(nodes.client())) {
                 browser.press("Groups").sees("billing", "stable", "audit");
                 browser.looksRight("groups");
-                browser.press("audit").sees("orders:0", "nobody");
+                browser.press("audit").sees("orders:0", "unassigned");
                 browser.looksRight("group");
                 browser.press("Topics").sees("payments");
                 browser.looksRight("topics");
                 browser.press("orders").sees("orders:5 ● ok", "retention.ms 86400000");
-                browser.press("Read its records").sees("50 records", "honey", "header source web");
+                browser.press("Browse records").sees("50 records", "honey", "header source web");
                 browser.looksRight("records");
                 browser.press("Cluster").sees("KiB/s", "● healthy");
                 browser.until("/p99 [\\d.]+ m?s/.test(document.querySelectorAll('figure')[1].innerText)");
@@ -63,7 +63,7 @@ class ConsoleIT {
                 browser.looksRight("partition");
             }
             nodes.kill(1);
-            browser.sees("This node does not answer", "This is how it was at");
+            browser.sees("This node is not responding", "Showing data from");
         }
     }
 
@@ -90,29 +90,29 @@ class ConsoleIT {
         try (Browser browser = new Browser()) {
             assertThat(numbers(browser.open(records).sees("50 records")))
                     .isEqualTo(IntStream.range(0, 50).mapToObj(i -> 2999 - i).toList());
-            assertThat(numbers(browser.press("Go on").sees("#2900", "50 records")))
+            assertThat(numbers(browser.press("Continue").sees("#2900", "50 records")))
                     .isEqualTo(IntStream.range(50, 100).mapToObj(i -> 2999 - i).toList());
-            assertThat(numbers(browser.tabTo("key").type("k42\n").sees("3 records; that is all")))
+            assertThat(numbers(browser.tabTo("key").type("k42\n").sees("3 records; no more results")))
                     .containsExactly(2042, 1042, 42);
             assertThat(numbers(browser.open(records + "&partition=1&from=offset&at=998")
-                            .sees("2 records; that is all")))
+                            .sees("2 records; no more results")))
                     .containsExactly(2995, 2998);
             assertThat(numbers(browser.open(records + "&from=time&at=2026-01-31+12:49:56")
-                            .sees("4 records; that is all")))
+                            .sees("4 records; no more results")))
                     .containsExactly(2996, 2997, 2998, 2999);
             browser.open(records + "&from=oldest&key=" + URLEncoder.encode(MARKUP, UTF_8))
-                    .sees("1 record; that is all", "key " + MARKUP, "value " + MARKUP, "header " + MARKUP);
+                    .sees("1 record; no more results", "key " + MARKUP, "value " + MARKUP, "header " + MARKUP);
             assertThat(browser.script("return document.querySelectorAll('main img, main b').length"))
                     .isEqualTo("0");
             browser.open(records + "&key=k8").sees("(hex) ff 00");
-            browser.open(records + "&from=time&at=2026-02-30").sees("\"2026-02-30\" is no time");
-            browser.open(records + "&from=offset&at=1.5").sees("\"1.5\" is no offset");
+            browser.open(records + "&from=time&at=2026-02-30").sees("\"2026-02-30\" is not a valid time");
+            browser.open(records + "&from=offset&at=1.5").sees("\"1.5\" is not a valid offset");
             browser.open(records + "&from=oldest&partition=0").sees("50 records");
             nodes.client()
                     .admin()
                     .deleteRecords(Map.of(TopicPartition.of("t", 0), 999L))
                     .join();
-            browser.press("Go on").sees("#2997", "that is all");
+            browser.press("Continue").sees("#2997", "no more results");
             browser.open(records + "ypo").sees("there is no topic typo");
             for (String time : List.of(
                     "@2026-01-31T12:00:00Z",

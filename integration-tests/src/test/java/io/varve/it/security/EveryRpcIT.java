@@ -142,7 +142,7 @@ class EveryRpcIT {
                 Message request = sample(method.getInputType());
                 assertThat(calls.call(name, "", request).status().getDescription())
                         .as(name)
-                        .contains(name.endsWith("/Login") ? "wrong name or password" : "wants to know who calls");
+                        .contains(name.endsWith("/Login") ? "wrong name or password" : "requires authentication");
                 if (declared.getScope() == Scope.SCOPE_KNOWN) {
                     assertThat(calls.call(name, NOBODY, request).status().isOk())
                             .as(name)
@@ -154,7 +154,7 @@ class EveryRpcIT {
                     Runnable takeBack = allowExactly(declared, THING);
                     Status status = calls.call(name, NOBODY, request).status();
                     if (name.endsWith("/RevokeCertificate")) {
-                        assertThat(status.getDescription()).contains("for super users");
+                        assertThat(status.getDescription()).contains("only super users may");
                     } else {
                         assertThat(status.getCode())
                                 .as("%s: %s", name, status)
@@ -338,7 +338,7 @@ class EveryRpcIT {
                                     .status()
                                     .getDescription())
                             .as(name(method))
-                            .contains("node 2 says that it is node");
+                            .contains("node 2 claims to be node");
                 }
             }
             for (String method : ofRatis()) {

@@ -33,7 +33,7 @@ class SecureConsoleIT {
             browser.open(console).sees("Password");
             browser.looksRight("login");
             browser.type("ann\twrong\n").sees("wrong name or password");
-            browser.type("\t" + SecureNode.PASSWORD + "\n").sees("User:ann", "no right to describe the cluster");
+            browser.type("\t" + SecureNode.PASSWORD + "\n").sees("User:ann", "not authorized to describe the cluster");
             assertThat(browser.press("Topics").sees("prices")).doesNotContain("salaries");
             browser.open(console + "/#records?topic=ann").sees("inside ann");
             assertThat(browser.open(console + "/#records?topic=prices").sees("✖", "may not read"))
@@ -44,7 +44,7 @@ class SecureConsoleIT {
 
             node.password("ann", "another " + SecureNode.PASSWORD);
 
-            browser.sees("Password", "the token has ended");
+            browser.sees("Password", "the token has expired");
         }
     }
 

@@ -217,7 +217,7 @@ class SecureNodeIT {
                         node.showing(node.certificates.issue(Certificates.expired(Certificates.client("x"))))) {
             assertThatThrownBy(() -> whoIs(forged))
                     .hasCauseInstanceOf(AuthenticationException.class)
-                    .hasMessageContaining("no authority of this cluster");
+                    .hasMessageContaining("no CA of this cluster");
             assertThatThrownBy(() -> whoIs(late)).hasMessageContaining("User:CN=x expired on");
         }
     }
@@ -228,11 +228,11 @@ class SecureNodeIT {
         String whole = Files.readString(next.certificate());
         Files.writeString(next.certificate(), whole.substring(0, whole.length() / 2));
         Certificates.link(node.files.workDirectory().resolve("tls"), next);
-        awaitProblem("has no certificate");
+        awaitProblem("contains no certificate");
         Files.writeString(
                 next.certificate(),
                 Files.readString(node.certificates.issue(Certificates.node(1)).certificate()));
-        awaitProblem("is not that of the certificate");
+        awaitProblem("does not match the certificate");
         Files.writeString(next.certificate(), whole);
         await().atMost(PATIENCE)
                 .untilAsserted(
@@ -335,7 +335,7 @@ class SecureNodeIT {
                 assertThat(calls.call(call.getKey(), SecureNode.basic("greedy"), call.getValue())
                                 .status()
                                 .getDescription())
-                        .contains("ahead of their quota");
+                        .contains("has exceeded its quota");
                 assertThat(calls.call(call.getKey(), SecureNode.basic("admin"), call.getValue())
                                 .status()
                                 .isOk())
@@ -378,7 +378,7 @@ class SecureNodeIT {
                     LoginRequest.newBuilder().setUser("x".repeat(1 << 20)).build());
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(node.log())
-                            .contains("a frame of 1048576 bytes, the limit is 16384", "Login brings"));
+                            .contains("a frame of 1048576 bytes, the limit is 16384", "Login has"));
         }
     }
 
@@ -398,6 +398,6 @@ class SecureNodeIT {
     void shouldRefuseAKeyAtOnceThatNoHandshakeWouldSucceedWith() throws Exception {
         Certificates.Issued own =
                 node.certificates.issue(Certificates.client("x").algorithm(CertificateBuilder.Algorithm.ed25519));
-        assertThatThrownBy(() -> node.showing(own)).hasMessageContaining("RSA and EC only");
+        assertThatThrownBy(() -> node.showing(own)).hasMessageContaining("only RSA and EC");
     }
 }
