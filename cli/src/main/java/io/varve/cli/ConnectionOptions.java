@@ -158,7 +158,7 @@ public final class ConnectionOptions implements ConnectionMixin {
     /** How long to wait for any answer. */
     public Duration timeout(Console console) {
         return Optional.ofNullable(timeout)
-                .or(() -> WaitingTime.ofEnvironment(console))
+                .or(() -> TimeoutVariable.ofEnvironment(console))
                 .orElse(DEFAULT_TIMEOUT);
     }
 
@@ -228,11 +228,11 @@ public final class ConnectionOptions implements ConnectionMixin {
 
     private void findNode(VarveClient client, Console console) {
         String places = bootstrap(console);
-        boolean patient = timeout != null || WaitingTime.ofEnvironment(console).isPresent();
+        boolean patient = timeout != null || TimeoutVariable.ofEnvironment(console).isPresent();
         CompletableFuture<?> answer = client.admin().serverInfo();
         CompletableFuture<String> hopeless =
                 patient ? new CompletableFuture<>() : Reachability.watch(places, answer::isDone);
-        try (LongWait wait = waitFor("a response from " + places, console)) {
+        try (WaitIndicator wait = waitFor("a response from " + places, console)) {
             wait.join(answer, () -> {
                 if (hopeless.isDone()) {
                     throw nobody(places, hopeless.join());
@@ -253,15 +253,15 @@ public final class ConnectionOptions implements ConnectionMixin {
 
     /** Asks something that waits for its answer, on another thread: this one says so if it takes long. */
     public <T> T ask(Console console, Supplier<T> question) {
-        try (LongWait wait = waitFor("the response", console)) {
+        try (WaitIndicator wait = waitFor("the response", console)) {
             return wait.join(CompletableFuture.supplyAsync(question));
         }
     }
 
     /** @param what is awaited, as the object of a sentence */
-    public LongWait waitFor(String what, Console console) {
+    public WaitIndicator waitFor(String what, Console console) {
         OptionSpec output = command == null ? null : command.findOption("--output");
         boolean json = output != null && "json".equalsIgnoreCase(String.valueOf((Object) output.getValue()));
-        return new LongWait(console, what, timeout(console), json);
+        return new WaitIndicator(console, what, timeout(console), json);
     }
 }

@@ -39,7 +39,7 @@ final class HelpCommand implements Callable<Integer> {
             for (String word : words) {
                 CommandLine next = found.getSubcommands().get(word);
                 if (next == null) {
-                    throw UsageMistakes.describe(new UnmatchedArgumentException(found, List.of(word)));
+                    throw UsageErrors.describe(new UnmatchedArgumentException(found, List.of(word)));
                 }
                 found = next;
             }

@@ -63,8 +63,8 @@ import picocli.CommandLine.ScopeType;
             ConsumeCommand.class,
             BenchCommand.class,
             KubernetesCommand.class,
-            ForeignCommands.Node.class,
-            ForeignCommands.Debug.class,
+            LauncherCommands.Node.class,
+            LauncherCommands.Debug.class,
             VersionCommand.class,
             CompletionCommand.class,
             HelpCommand.class
@@ -187,7 +187,7 @@ public final class VarveCommand implements Runnable {
         command.setOut(new PrintWriter(console.out(), true, StandardCharsets.UTF_8));
         command.setErr(new PrintWriter(console.err(), true));
         command.setParameterExceptionHandler((mistake, args) -> {
-            CommandFailure failure = UsageMistakes.describe(mistake);
+            CommandFailure failure = UsageErrors.describe(mistake);
             Failures.print(failure, asksForJson(args), console);
             return failure.status().code();
         });

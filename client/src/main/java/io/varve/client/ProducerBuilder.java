@@ -2,7 +2,7 @@
 package io.varve.client;
 
 import io.varve.client.errors.InvalidRequiredAcksException;
-import io.varve.client.internal.Patience;
+import io.varve.client.internal.BufferWaitPolicy;
 import io.varve.client.internal.ProducerSettings;
 import java.time.Duration;
 import java.util.Map;
@@ -141,16 +141,16 @@ public final class ProducerBuilder<K, V> {
                 acks, effective, linger, batchSizeBytes, codec, deliveryTimeout, bufferMemoryBytes, patience());
     }
 
-    private Patience patience() {
+    private BufferWaitPolicy patience() {
         if (bufferFull == BufferFull.FAIL) {
             if (maxBlock != null) {
                 throw new IllegalArgumentException("maxBlock is " + maxBlock
                         + ", but a producer with BufferFull.FAIL never blocks: set only one of the two");
             }
-            return Patience.NONE;
+            return BufferWaitPolicy.NONE;
         }
         return bufferFull == BufferFull.BLOCK
-                ? new Patience(maxBlock == null ? deliveryTimeout : maxBlock, true)
-                : new Patience(maxBlock == null ? MAX_BLOCK : maxBlock, false);
+                ? new BufferWaitPolicy(maxBlock == null ? deliveryTimeout : maxBlock, true)
+                : new BufferWaitPolicy(maxBlock == null ? MAX_BLOCK : maxBlock, false);
     }
 }

@@ -3,7 +3,7 @@ package io.varve.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.varve.node.bootstrap.Formation;
+import io.varve.node.bootstrap.InitialVoterSpec;
 import io.varve.node.bootstrap.NodeFormat;
 import io.varve.node.config.LoadedConfig;
 import io.varve.proto.Uuids;
@@ -42,7 +42,7 @@ public final class AttachedMain {
             LoadedConfig loaded = ConfigFileOption.load(Path.of(args[0]));
             logging.join();
             UUID cluster = Uuids.fromText(loaded.config().cluster().clusterId());
-            NodeFormat.format(loaded.config(), Optional.of(cluster), Formation.derived(), true);
+            NodeFormat.format(loaded.config(), Optional.of(cluster), InitialVoterSpec.derived(), true);
             System.exit(RunCommand.run(loaded));
         } catch (Exception e) {
             System.exit(NodeMain.printFailure(e, new PrintWriter(System.err, true, UTF_8)));

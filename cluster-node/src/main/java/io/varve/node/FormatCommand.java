@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node;
 
-import io.varve.node.bootstrap.Formation;
+import io.varve.node.bootstrap.InitialVoterSpec;
 import io.varve.node.bootstrap.NodeFormat;
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
@@ -69,7 +69,7 @@ final class FormatCommand implements Callable<Integer> {
     @Override
     public Integer call() throws StartFailure {
         NodeConfig node = config.load().config();
-        Formation formation = InitialVoter.formation(initialVoters, standalone, node.quorum());
+        InitialVoterSpec formation = InitialVoter.formation(initialVoters, standalone, node.quorum());
         String cluster = clusterId == null ? node.cluster().clusterId() : clusterId;
         boolean wasFormatted = NodeFormat.isFormatted(node);
         DirectoryIdentity identity = NodeFormat.format(

@@ -2,7 +2,7 @@
 package io.varve.node;
 
 import io.varve.metadata.ratis.VoterId;
-import io.varve.node.bootstrap.Formation;
+import io.varve.node.bootstrap.InitialVoterSpec;
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.HostPort;
@@ -21,7 +21,7 @@ record InitialVoter(int nodeId, HostPort address, UUID directoryId) {
     private static final Set<Integer> SIZES = Set.of(1, 3, 5);
 
     /** What the option and {@code --standalone} say together. */
-    static Formation formation(@Nullable String option, boolean standalone, QuorumConfig quorum) throws StartFailure {
+    static InitialVoterSpec formation(@Nullable String option, boolean standalone, QuorumConfig quorum) throws StartFailure {
         if (standalone && option != null) {
             throw usage("use either --standalone or --initial-voters, not both");
         }
@@ -30,9 +30,9 @@ record InitialVoter(int nodeId, HostPort address, UUID directoryId) {
                     .formatted(quorum.voters().size()));
         }
         if (option == null || option.equals("derived")) {
-            return Formation.derived();
+            return InitialVoterSpec.derived();
         }
-        return option.equals("none") ? Formation.none() : Formation.given(list(option));
+        return option.equals("none") ? InitialVoterSpec.none() : InitialVoterSpec.given(list(option));
     }
 
     private static List<VoterId> list(String option) throws StartFailure {

@@ -261,7 +261,7 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching(
-                        ".*\\.(replication\\.Partition|metadata\\.Controller|AccessControl|AccessRules|LocalGroups|RecordDeletions)")
+                        ".*\\.(replication\\.Partition|metadata\\.Controller|AccessControl|AclIndex|LocalGroups|RecordDeletions)")
                 .because("a listener only decodes, calls an operation that authorizes, maps the error and encodes"));
         check(noClasses()
                 .that()

@@ -11,10 +11,10 @@ final class LogUpkeep {
     private final Replica replica;
     private final PartitionLog log;
     private final PartitionLoop loop;
-    private final ProducerKeeper snapshots;
+    private final ProducerSnapshotter snapshots;
     private final Runnable touch;
 
-    LogUpkeep(Replica replica, PartitionLog log, PartitionLoop loop, ProducerKeeper snapshots, Runnable touch) {
+    LogUpkeep(Replica replica, PartitionLog log, PartitionLoop loop, ProducerSnapshotter snapshots, Runnable touch) {
         this.replica = replica;
         this.log = log;
         this.loop = loop;

@@ -26,7 +26,7 @@ final class LoopLog implements ReplicaLog {
     private final String partition;
     private final PartitionLoop loop;
     private final PartitionRuntime runtime;
-    private final ProducerKeeper snapshots;
+    private final ProducerSnapshotter snapshots;
     private final BooleanSupplier hasOtherCopy;
     private final Runnable afterCompletion;
 
@@ -37,7 +37,7 @@ final class LoopLog implements ReplicaLog {
             LogTail tail,
             PartitionLoop loop,
             PartitionRuntime runtime,
-            ProducerKeeper snapshots,
+            ProducerSnapshotter snapshots,
             Runnable afterCompletion,
             BooleanSupplier hasOtherCopy) {
         this.hasOtherCopy = hasOtherCopy;

@@ -48,7 +48,7 @@ public final class ProducerReplay {
         }
         if (from < Math.min(endOffset, log.writtenEndOffset())) {
             ProducerStates replayed = states;
-            DoubtfulHeaders doubtful = new DoubtfulHeaders(from);
+            SuspectHeaders doubtful = new SuspectHeaders(from);
             log.replayBatches(from, endOffset, (headers, at) -> {
                 if (checked) {
                     doubtful.see(headers, at);

@@ -35,7 +35,7 @@ final class ReplicaShell extends LoopMember {
     private final PartitionRuntime runtime;
     private final PartitionLog log;
     private final LogTail tail;
-    private final ProducerKeeper snapshots;
+    private final ProducerSnapshotter snapshots;
     final Replica replica;
     private final LogUpkeep upkeep;
     private final int nodeId;
@@ -61,7 +61,7 @@ final class ReplicaShell extends LoopMember {
         this.nodeId = settings.nodeId();
         this.failures = new ReplicaFailures(partition, log, runtime.events());
         this.tail = loop.tailCache().newTail();
-        this.snapshots = new ProducerKeeper(partition.name(), log, runtime.coldReads());
+        this.snapshots = new ProducerSnapshotter(partition.name(), log, runtime.coldReads());
         LoopLog replicaLog =
                 new LoopLog(partition.name(), log, tail, loop, runtime, snapshots, this::touched, this::hasOtherCopy);
         this.replica = new Replica(

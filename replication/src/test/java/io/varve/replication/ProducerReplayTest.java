@@ -113,7 +113,7 @@ class ProducerReplayTest {
         last.assign(19, 1);
         log.stage(last);
         log.flush().join();
-        ProducerKeeper keeper = new ProducerKeeper("t-0", log, Runnable::run);
+        ProducerSnapshotter keeper = new ProducerSnapshotter("t-0", log, Runnable::run);
         keeper.take(ProducerReplay.of(log, "t-0", 0, true), 20).join();
 
         keeper.cut(log.truncateTo(20).join());

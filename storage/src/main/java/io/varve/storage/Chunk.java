@@ -4,7 +4,7 @@ package io.varve.storage;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.record.BatchHeader;
-import io.varve.record.BatchThinner;
+import io.varve.record.BatchFilter;
 import io.varve.record.BatchTimes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -104,7 +104,7 @@ public final class Chunk {
                 || fromOffset >= empty.endOffset()) {
             throw new IllegalArgumentException(empty + " cannot be cut to an empty batch from offset " + fromOffset);
         }
-        ByteBuffer rest = BatchThinner.empty(fromOffset, empty.endOffset(), empty.leaderEpoch, empty.maxTimestamp);
+        ByteBuffer rest = BatchFilter.empty(fromOffset, empty.endOffset(), empty.leaderEpoch, empty.maxTimestamp);
         Chunk chunk = of(UnpooledByteBufAllocator.DEFAULT
                 .directBuffer(rest.remaining(), rest.remaining())
                 .writeBytes(rest));

@@ -5,9 +5,9 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.Secrets;
-import io.varve.metadata.access.AccessRule;
-import io.varve.metadata.access.AccessRules;
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.AclEntry;
+import io.varve.metadata.access.AclIndex;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.UserImage;
@@ -106,7 +106,7 @@ public final class SecurityAdmin {
 
     /** Users may change their own password without any permission. */
     public CompletableFuture<SetUserResponse> setUser(Caller caller, SetUserRequest request) {
-        boolean isOwnPassword = caller.principal().equals(Asker.USER + request.getName())
+        boolean isOwnPassword = caller.principal().equals(ClientPrincipal.USER + request.getName())
                 && !request.hasSuperUser()
                 && request.getVerifiersCount() > 0;
         if (!isOwnPassword) {
@@ -142,7 +142,7 @@ public final class SecurityAdmin {
                 DeleteUserResponse.getDefaultInstance());
     }
 
-    public Collection<AccessRule> acls(Caller caller) {
+    public Collection<AclEntry> acls(Caller caller) {
         caller.authorize(ListRulesRequest.getDefaultInstance());
         return image().rules();
     }
@@ -180,8 +180,8 @@ public final class SecurityAdmin {
 
     public TestAccessResponse testAccess(Caller caller, TestAccessRequest request) {
         caller.authorize(request);
-        Asker client = new Asker(request.getPrincipal(), SecurityProtos.host(request.getHost()));
-        AccessRules.Decision decision =
+        ClientPrincipal client = new ClientPrincipal(request.getPrincipal(), SecurityProtos.host(request.getHost()));
+        AclIndex.Decision decision =
                 access.decide(client, request.getOperation(), request.getResource(), request.getName());
         var response = TestAccessResponse.newBuilder().setAllowed(decision.isAllowed());
         decision.rule().ifPresent(rule -> response.setRule(SecurityProtos.rule(rule)));

@@ -4,8 +4,8 @@ package io.varve.broker.admin;
 import io.netty.util.NetUtil;
 import io.varve.broker.error.BrokerException;
 import io.varve.metadata.access.AccessMode;
-import io.varve.metadata.access.AccessRule;
-import io.varve.metadata.access.Hidden;
+import io.varve.metadata.access.AclEntry;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.Verifier;
 import io.varve.proto.ErrorReasons;
@@ -44,13 +44,13 @@ public final class SecurityProtos {
                         "mechanism \"" + v.getMechanism() + "\" is neither SCRAM-SHA-256 nor SCRAM-SHA-512")));
         return new Verifier(
                 mechanism,
-                Hidden.of(v.getSalt().toByteArray()),
+                SecretBytes.of(v.getSalt().toByteArray()),
                 v.getIterations(),
-                Hidden.of(v.getStoredKey().toByteArray()),
-                Hidden.of(v.getServerKey().toByteArray()));
+                SecretBytes.of(v.getStoredKey().toByteArray()),
+                SecretBytes.of(v.getServerKey().toByteArray()));
     }
 
-    public static io.varve.proto.v1.AccessRule rule(AccessRule r) {
+    public static io.varve.proto.v1.AccessRule rule(AclEntry r) {
         return io.varve.proto.v1.AccessRule.newBuilder()
                 .setPrincipal(r.principal())
                 .setHost(r.host())
@@ -62,18 +62,18 @@ public final class SecurityProtos {
                 .build();
     }
 
-    static AccessRule rule(io.varve.proto.v1.AccessRule r) {
-        return rule(r, r.getHost().isEmpty() ? AccessRule.ANY : host(r.getHost()));
+    static AclEntry rule(io.varve.proto.v1.AccessRule r) {
+        return rule(r, r.getHost().isEmpty() ? AclEntry.ANY : host(r.getHost()));
     }
 
     /** Kafka's CreateAcls stores an address as it is written, so an ACL that is stored exactly so comes before the normalized one. */
-    static AccessRule storedRule(io.varve.proto.v1.AccessRule r, Set<AccessRule> stored) {
-        AccessRule exact = rule(r, r.getHost());
+    static AclEntry storedRule(io.varve.proto.v1.AccessRule r, Set<AclEntry> stored) {
+        AclEntry exact = rule(r, r.getHost());
         return stored.contains(exact) ? exact : rule(r);
     }
 
-    private static AccessRule rule(io.varve.proto.v1.AccessRule r, String host) {
-        return new AccessRule(
+    private static AclEntry rule(io.varve.proto.v1.AccessRule r, String host) {
+        return new AclEntry(
                 r.getPrincipal(), host, r.getResource(), r.getName(), r.getIsPrefix(), r.getOperation(), r.getAllows());
     }
 

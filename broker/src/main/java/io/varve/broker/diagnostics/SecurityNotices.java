@@ -4,7 +4,7 @@ package io.varve.broker.diagnostics;
 import io.varve.broker.admin.SecurityProtos;
 import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.access.AccessRule;
+import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.proto.AclProblems;
 import io.varve.proto.AclWords;
@@ -36,7 +36,7 @@ record SecurityNotices(SecurityImage image, List<ClusterProblem> aclsAndUsers, L
                 image.user(name).filter(user -> !user.verifiers().isEmpty()).isPresent();
         // A deny that does not match leaves something open, so those come first.
         List<ClusterProblem> acls = image.rules().stream()
-                .sorted(Comparator.comparing(AccessRule::allows))
+                .sorted(Comparator.comparing(AclEntry::allows))
                 .map(SecurityProtos::rule)
                 .flatMap(acl -> AclProblems.of(acl, hasPassword)
                         .or(() -> Optional.of("ACLs do not apply to super users")

@@ -2,9 +2,9 @@
 package io.varve.broker.security;
 
 import io.varve.metadata.access.AccessMode;
-import io.varve.metadata.access.AccessRule;
-import io.varve.metadata.access.AccessRules;
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.AclEntry;
+import io.varve.metadata.access.AclIndex;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.image.MetadataImage;
@@ -39,7 +39,7 @@ public final class AccessControl {
     private final RateLimiter consumers = new RateLimiter(System::nanoTime);
     private final DenialLog refusals;
     // Volatile: a thread that finds it outdated rebuilds it, and concurrent rebuilds are equal.
-    private volatile AccessRules rules = new AccessRules(SecurityImage.EMPTY);
+    private volatile AclIndex rules = new AclIndex(SecurityImage.EMPTY);
 
     /** @param firstMode applies until the cluster has set a mode */
     public AccessControl(Supplier<MetadataImage> image, AccessMode firstMode, AuditLog audit) {
@@ -62,7 +62,7 @@ public final class AccessControl {
         return mode(rules()) == AccessMode.ENFORCE;
     }
 
-    private AccessMode mode(AccessRules now) {
+    private AccessMode mode(AclIndex now) {
         return now.image().isDecided() ? now.image().mode() : firstMode;
     }
 
@@ -79,11 +79,11 @@ public final class AccessControl {
     }
 
     /** Returns the same object until the ACLs change. */
-    public AccessRules rules() {
+    public AclIndex rules() {
         SecurityImage now = image.get().security();
-        AccessRules known = rules;
+        AclIndex known = rules;
         if (known.image() != now) {
-            known = new AccessRules(now);
+            known = new AclIndex(now);
             rules = known;
         }
         return known;
@@ -95,14 +95,14 @@ public final class AccessControl {
 
     /** Whether the request may proceed. A missing permission and every change are audited. */
     boolean passes(Caller by, Operation operation, Resource resource, String name) {
-        AccessRules now = rules();
+        AclIndex now = rules();
         AccessMode mode = mode(now);
         boolean isAllowed = mode == AccessMode.OFF || isAllowed(now, by.who(), operation, resource, name);
         if (isAllowed && !CHANGES.contains(operation) && !CHANGING_CALLS.contains(by.call())) {
             return true;
         }
         AccessRequest question = new AccessRequest(operation, resource, AclText.shortened(name));
-        Optional<AccessRule> rule = mode == AccessMode.OFF
+        Optional<AclEntry> rule = mode == AccessMode.OFF
                 ? Optional.empty()
                 : now.decide(by.who(), operation, resource, name).rule();
         if (isAllowed) {
@@ -114,29 +114,29 @@ public final class AccessControl {
     }
 
     /** Whether a list may include the resource. Only enforced ACLs filter it. */
-    boolean sees(Asker who, Operation operation, Resource resource, String name) {
-        AccessRules now = rules();
+    boolean sees(ClientPrincipal who, Operation operation, Resource resource, String name) {
+        AclIndex now = rules();
         return mode(now) != AccessMode.ENFORCE || isAllowed(now, who, operation, resource, name);
     }
 
     /** What a request would come to if ACLs were enforced. */
-    public AccessRules.Decision decide(Asker who, Operation operation, Resource resource, String name) {
+    public AclIndex.Decision decide(ClientPrincipal who, Operation operation, Resource resource, String name) {
         return decide(rules(), who, operation, resource, name);
     }
 
     private static boolean isAllowed(
-            AccessRules rules, Asker who, Operation operation, Resource resource, String name) {
+            AclIndex rules, ClientPrincipal who, Operation operation, Resource resource, String name) {
         return decide(rules, who, operation, resource, name).isAllowed();
     }
 
-    private static AccessRules.Decision decide(
-            AccessRules rules, Asker who, Operation operation, Resource resource, String name) {
-        AccessRules.Decision direct = rules.decide(who, operation, resource, name);
+    private static AclIndex.Decision decide(
+            AclIndex rules, ClientPrincipal who, Operation operation, Resource resource, String name) {
+        AclIndex.Decision direct = rules.decide(who, operation, resource, name);
         if (direct.isAllowed()) {
             return direct;
         }
         // As in Kafka, CREATE on the cluster covers every topic, and WRITE on any topic allows idempotence.
-        AccessRules.Decision implied = direct;
+        AclIndex.Decision implied = direct;
         if (operation == Operation.OPERATION_CREATE && resource == Resource.RESOURCE_TOPIC) {
             implied = rules.decide(who, operation, Resource.RESOURCE_CLUSTER, CLUSTER);
         } else if (operation == Operation.OPERATION_IDEMPOTENT_WRITE) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.security;
 
-import io.varve.metadata.access.AccessRule;
+import io.varve.metadata.access.AclEntry;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
@@ -26,7 +26,7 @@ public final class AclText {
         return AclWords.of(resource);
     }
 
-    static String of(AccessRule rule) {
+    static String of(AclEntry rule) {
         return "%s %s %s %s:%s%s from %s"
                 .formatted(
                         rule.allows() ? "allow" : "deny",

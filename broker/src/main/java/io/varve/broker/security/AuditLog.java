@@ -3,7 +3,7 @@ package io.varve.broker.security;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.varve.metadata.access.AccessRule;
+import io.varve.metadata.access.AclEntry;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -43,12 +43,12 @@ public final class AuditLog {
     }
 
     /** A change was authorized. It may still fail. */
-    void allowed(Caller by, AccessRequest question, Optional<AccessRule> rule) {
+    void allowed(Caller by, AccessRequest question, Optional<AclEntry> rule) {
         write(line("allowed", by, question, rule));
     }
 
     /** @param isEnforced false if the request proceeded because ACLs are only observed */
-    void refused(Caller by, AccessRequest question, Optional<AccessRule> rule, long count, boolean isEnforced) {
+    void refused(Caller by, AccessRequest question, Optional<AclEntry> rule, long count, boolean isEnforced) {
         Map<String, Object> line = line(isEnforced ? "refused" : "would-refuse", by, question, rule);
         line.put("count", count);
         write(line);
@@ -61,7 +61,7 @@ public final class AuditLog {
     }
 
     private static Map<String, Object> line(
-            String event, Caller by, AccessRequest question, Optional<AccessRule> rule) {
+            String event, Caller by, AccessRequest question, Optional<AclEntry> rule) {
         Map<String, Object> line = line(event, by);
         line.put("operation", AclText.of(question.operation()));
         line.put("resource", AclText.of(question.resource()));

@@ -2,7 +2,7 @@
 package io.varve.broker.security;
 
 import io.varve.broker.error.BrokerException;
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.UserImage;
 import io.varve.proto.v1.ErrorReason;
@@ -58,7 +58,7 @@ public final class Authentication {
             Origin origin, boolean isLocal, @Nullable SSLSession tls, boolean requiresLogin) {}
 
     public Caller anonymous(Origin origin) {
-        return new Caller(control, Credential.of(Asker.ANONYMOUS), origin);
+        return new Caller(control, Credential.of(ClientPrincipal.ANONYMOUS), origin);
     }
 
     /** A client that another node authenticated. Listeners must not use it. */
@@ -158,10 +158,10 @@ public final class Authentication {
 
     private Caller byOwnerFile(String token, HttpConnection connection) {
         if (connection.isLocal() && owner.isToken(token)) {
-            return new Caller(control, Credential.of(Asker.OWNER), connection.origin());
+            return new Caller(control, Credential.of(ClientPrincipal.OWNER), connection.origin());
         }
         String why = "the token does not match this node's owner file";
-        control.audit().loginFailed(Asker.OWNER, connection.origin(), why);
+        control.audit().loginFailed(ClientPrincipal.OWNER, connection.origin(), why);
         throw refused(
                 why,
                 "read the current owner file on the node's own machine: the node writes a new token at"

@@ -4,7 +4,7 @@ package io.varve.broker.security;
 import com.google.protobuf.Message;
 import io.varve.broker.error.BrokerException;
 import io.varve.group.GroupClient;
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.proto.AclWords;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
@@ -31,7 +31,7 @@ public final class Caller {
 
     private final @Nullable AccessControl control; // null for the node itself
     private final Credential credential;
-    private final Asker who;
+    private final ClientPrincipal who;
     private final Origin origin;
     private final String call;
     private final String clientId;
@@ -41,7 +41,7 @@ public final class Caller {
     Caller(@Nullable AccessControl control, Credential credential, Origin origin) {
         this.control = control;
         this.credential = credential;
-        this.who = new Asker(credential.principal(), control == null ? "" : origin.host());
+        this.who = new ClientPrincipal(credential.principal(), control == null ? "" : origin.host());
         this.origin = origin;
         this.call = "";
         this.clientId = "";
@@ -60,7 +60,7 @@ public final class Caller {
 
     /** The node itself, which has every permission and no quota. Listeners must not use it. */
     public static Caller cluster() {
-        return new Caller(null, Credential.of(Asker.CLUSTER), NODE);
+        return new Caller(null, Credential.of(ClientPrincipal.CLUSTER), NODE);
     }
 
     /**
@@ -79,7 +79,7 @@ public final class Caller {
     }
 
     /** The principal and host, as ACLs match them. */
-    public Asker who() {
+    public ClientPrincipal who() {
         return who;
     }
 

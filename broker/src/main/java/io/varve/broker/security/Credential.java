@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.security;
 
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.UserImage;
 import io.varve.transport.Revocations;
@@ -24,12 +24,12 @@ record Credential(String principal, @Nullable UserImage user, List<X509Certifica
     }
 
     static Credential of(UserImage user) {
-        return new Credential(Asker.USER + user.name(), user, List.of());
+        return new Credential(ClientPrincipal.USER + user.name(), user, List.of());
     }
 
     static Credential of(List<X509Certificate> chain) {
         return new Credential(
-                Asker.USER + chain.get(0).getSubjectX500Principal().getName(), null, chain);
+                ClientPrincipal.USER + chain.get(0).getSubjectX500Principal().getName(), null, chain);
     }
 
     boolean isForGood() {

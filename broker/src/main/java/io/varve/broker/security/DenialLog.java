@@ -2,7 +2,7 @@
 package io.varve.broker.security;
 
 import io.varve.metadata.access.AccessMode;
-import io.varve.metadata.access.AccessRule;
+import io.varve.metadata.access.AclEntry;
 import io.varve.proto.v1.Refusal;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -45,7 +45,7 @@ public final class DenialLog {
         private long toldMillis;
     }
 
-    void note(Caller by, AccessRequest question, Optional<AccessRule> rule, AccessMode mode) {
+    void note(Caller by, AccessRequest question, Optional<AclEntry> rule, AccessMode mode) {
         long now = clock.getAsLong();
         long untold;
         synchronized (this) {

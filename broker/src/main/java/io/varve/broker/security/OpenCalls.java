@@ -2,7 +2,7 @@
 package io.varve.broker.security;
 
 import io.varve.broker.error.BrokerException;
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Map;
@@ -35,7 +35,7 @@ public final class OpenCalls {
      * @throws BrokerException past the limit
      */
     Runnable count(String principal) {
-        if (principal.equals(Asker.ANONYMOUS)) {
+        if (principal.equals(ClientPrincipal.ANONYMOUS)) {
             return () -> {};
         }
         Runnable ended = () -> counts.computeIfPresent(principal, (who, count) -> count == 1 ? null : count - 1);

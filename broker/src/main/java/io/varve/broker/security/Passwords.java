@@ -2,8 +2,8 @@
 package io.varve.broker.security;
 
 import io.varve.loop.BoundedPool;
-import io.varve.metadata.access.Asker;
-import io.varve.metadata.access.Hidden;
+import io.varve.metadata.access.ClientPrincipal;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.UserImage;
@@ -44,8 +44,8 @@ public final class Passwords implements AutoCloseable {
     private final ThreadPoolExecutor threads;
     private final Map<String, Integer> waiting = new ConcurrentHashMap<>(); // for a thread, by address
 
-    private final Map<Hidden, Known> known = oldestFirst(); // guarded by this; by the code of name and password
-    private final Map<Asker, Failures> failures = oldestFirst(); // guarded by this
+    private final Map<SecretBytes, Known> known = oldestFirst(); // guarded by this; by the code of name and password
+    private final Map<ClientPrincipal, Failures> failures = oldestFirst(); // guarded by this
 
     private record Known(UserImage user, long untilNanos) {}
 
@@ -70,7 +70,7 @@ public final class Passwords implements AutoCloseable {
 
     /** Returns the user if this password was verified recently, and has not changed since. */
     private Optional<UserImage> known(String name, String password) {
-        Hidden code = code(name, password);
+        SecretBytes code = code(name, password);
         Known found;
         synchronized (this) {
             found = known.get(code);
@@ -107,14 +107,14 @@ public final class Passwords implements AutoCloseable {
 
     /** Audits and counts a failed login. Completes when the response is due: many failures slow logins down, but lock no user out. */
     CompletableFuture<Void> failed(String name, Origin from, String why) {
-        Asker who = asker(name, from);
+        ClientPrincipal who = asker(name, from);
         audit.loginFailed(who.principal(), from, why);
         count(who);
         return turn(name, from);
     }
 
-    private static Asker asker(String name, Origin from) {
-        return new Asker(Asker.USER + AclText.shortened(name), from.host());
+    private static ClientPrincipal asker(String name, Origin from) {
+        return new ClientPrincipal(ClientPrincipal.USER + AclText.shortened(name), from.host());
     }
 
     /** Completes when the login throttle allows a response. Successes wait too, or the delay would reveal the result. */
@@ -157,8 +157,8 @@ public final class Passwords implements AutoCloseable {
         SecurityImage now = image.get();
         // Before the first mode there is no secret of the cluster, nor any rule that would hide its users.
         String text = mechanism.word() + name;
-        Hidden salt = now.isDecided() ? Secrets.code(now.secret(), text) : Secrets.code(text);
-        Hidden hashOfNothing = Hidden.of(new byte[mechanism.keyLength()]);
+        SecretBytes salt = now.isDecided() ? Secrets.code(now.secret(), text) : Secrets.code(text);
+        SecretBytes hashOfNothing = SecretBytes.of(new byte[mechanism.keyLength()]);
         return now.user(name)
                 .filter(user -> user.verifier(mechanism).isPresent())
                 .orElse(new UserImage(
@@ -175,12 +175,12 @@ public final class Passwords implements AutoCloseable {
                 .toList();
     }
 
-    private static Verifier verifier(ScramMechanism mechanism, String password, Hidden salt, int iterations) {
+    private static Verifier verifier(ScramMechanism mechanism, String password, SecretBytes salt, int iterations) {
         PasswordKeys keys = PasswordKeys.of(mechanism.digest(), password.toCharArray(), salt.bytes(), iterations);
-        return new Verifier(mechanism, salt, iterations, Hidden.of(keys.stored()), Hidden.of(keys.server()));
+        return new Verifier(mechanism, salt, iterations, SecretBytes.of(keys.stored()), SecretBytes.of(keys.server()));
     }
 
-    private synchronized void count(Asker who) {
+    private synchronized void count(ClientPrincipal who) {
         long now = nanos.getAsLong();
         Failures before = failures.remove(who);
         Failures after = before == null || now - before.sinceNanos() > FAILURES_NANOS
@@ -189,7 +189,7 @@ public final class Passwords implements AutoCloseable {
         failures.put(who, after);
     }
 
-    private static Hidden code(String name, String password) {
+    private static SecretBytes code(String name, String password) {
         return Secrets.code("\0" + name + "\0" + password);
     }
 

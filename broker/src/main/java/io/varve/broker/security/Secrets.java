@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.security;
 
-import io.varve.metadata.access.Hidden;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.transport.PasswordKeys;
 import java.security.SecureRandom;
 
@@ -10,22 +10,22 @@ public final class Secrets {
 
     private static final int BYTES = 32;
     private static final SecureRandom RANDOM = new SecureRandom();
-    private static final Hidden OF_THIS_PROCESS = draw();
+    private static final SecretBytes OF_THIS_PROCESS = draw();
 
     private Secrets() {}
 
-    public static Hidden draw() {
+    public static SecretBytes draw() {
         byte[] random = new byte[BYTES];
         RANDOM.nextBytes(random);
-        return Hidden.of(random);
+        return SecretBytes.of(random);
     }
 
     /** A MAC under a key that lasts as long as this process. */
-    static Hidden code(String text) {
+    static SecretBytes code(String text) {
         return code(OF_THIS_PROCESS, text);
     }
 
-    static Hidden code(Hidden key, String text) {
-        return Hidden.of(PasswordKeys.mac("SHA-256", key.bytes(), text));
+    static SecretBytes code(SecretBytes key, String text) {
+        return SecretBytes.of(PasswordKeys.mac("SHA-256", key.bytes(), text));
     }
 }

@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.access.AccessRule;
+import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.image.MetadataRecord.RuleRecord;
 import io.varve.proto.v1.ChangeRulesRequest;
 import io.varve.proto.v1.Operation;
@@ -33,7 +33,7 @@ class AclAdminTest {
 
     @Test
     void shouldStoreAnAclThatCannotMatchAsItIsWritten() {
-        var acl = new AccessRule("User:CN = a", "*", RESOURCE_TOPIC, "co.*.dev", false, OPERATION_READ, false);
+        var acl = new AclEntry("User:CN = a", "*", RESOURCE_TOPIC, "co.*.dev", false, OPERATION_READ, false);
 
         admin.changeRules(
                         Caller.cluster(),
@@ -48,8 +48,8 @@ class AclAdminTest {
     @Test
     void shouldRemoveTheAclWhoseAddressIsWrittenSoAndNotItsNormalForm() {
         var mapped =
-                new AccessRule("User:a", "0:0:0:0:0:ffff:a00:1", RESOURCE_TOPIC, "t", false, OPERATION_READ, false);
-        var plain = new AccessRule("User:a", "10.0.0.1", RESOURCE_TOPIC, "t", false, OPERATION_READ, false);
+                new AclEntry("User:a", "0:0:0:0:0:ffff:a00:1", RESOURCE_TOPIC, "t", false, OPERATION_READ, false);
+        var plain = new AclEntry("User:a", "10.0.0.1", RESOURCE_TOPIC, "t", false, OPERATION_READ, false);
         node.image.plus(new RuleRecord(mapped)).plus(new RuleRecord(plain));
 
         admin.changeRules(

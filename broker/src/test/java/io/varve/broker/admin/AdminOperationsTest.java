@@ -10,7 +10,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.access.AccessRule;
+import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.TopicImage;
@@ -84,7 +84,7 @@ class AdminOperationsTest {
     @Test
     void shouldAuditASecurityChangeThatIsAppliedAfterItsCallersTimeWasUp() {
         node.commandGate = new CompletableFuture<>();
-        var acl = new AccessRule(
+        var acl = new AclEntry(
                 "User:app", "*", Resource.RESOURCE_TOPIC, "orders", false, Operation.OPERATION_READ, true);
         var change = admin.security()
                 .aclChanges(Caller.cluster().during("CreateAcls", "", Duration.ZERO))

@@ -130,7 +130,7 @@ abstract class AclChange implements Callable<Integer> {
             List<AccessRule> acls = acls(input, who);
             var request = ChangeRulesRequest.newBuilder().addAllAdded(acls).build();
             connection.ask(console, () -> calls.changeRules(request).join());
-            acls.forEach(acl -> console.println(RuleText.of(acl)));
+            acls.forEach(acl -> console.println(AclSyntax.of(acl)));
             input.printNotes(console);
             AclMode.noteUnlessEnforced(console, connection, calls);
         }

@@ -55,7 +55,7 @@ final class AclDenied implements Callable<Integer> {
         Table table = new Table("WHO", "OPERATION", "THING", "FROM", ">TIMES", "LAST");
         for (Refusal one : refusals.getRefusalsList()) {
             table.row(
-                    RuleText.who(one.getPrincipal()),
+                    AclSyntax.who(one.getPrincipal()),
                     AclWords.of(one.getOperation()),
                     AclWords.resource(one.getResource(), one.getName(), false),
                     one.getHost(),

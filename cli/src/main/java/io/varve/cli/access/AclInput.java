@@ -62,7 +62,7 @@ final class AclInput {
         problem(acl).ifPresent(cause -> {
             throw CommandFailure.usage("the ACL for \"" + thing + "\" can never match: " + cause, hint(acl));
         });
-        String name = RuleText.who(acl.getPrincipal());
+        String name = AclSyntax.who(acl.getPrincipal());
         if (!allows
                 && (name.equals("OWNER")
                         || user(name).filter(UserListing::getSuperUser).isPresent())) {
@@ -125,7 +125,7 @@ final class AclInput {
     private AccessRule corrected(
             boolean allows, String who, String operation, String thing, String host, boolean isLiteral) {
         String resource = isLiteral ? thing : thing.strip().replaceFirst(":\\s*", ":");
-        AccessRule acl = RuleText.of(allows, principal(who), operation, resource, address(host), isLiteral);
+        AccessRule acl = AclSyntax.of(allows, principal(who), operation, resource, address(host), isLiteral);
         return acl.getResource() == Resource.RESOURCE_CLUSTER
                 ? acl.toBuilder().setName(AclWords.CLUSTER).setIsPrefix(false).build()
                 : acl;

@@ -48,7 +48,7 @@ final class AclList implements Callable<Integer> {
             console.println(ProtoJson.of(rules));
             return ExitStatus.OK.code();
         }
-        rules.getRulesList().forEach(rule -> console.println(RuleText.of(rule)));
+        rules.getRulesList().forEach(rule -> console.println(AclSyntax.of(rule)));
         for (AccessRule acl : rules.getRulesList()) {
             input.problem(acl)
                     .ifPresent(cause -> console.err()

@@ -68,7 +68,7 @@ final class AclRemove implements Callable<Integer> {
             throw CommandFailure.usage(
                     "\"" + kind + "\" is neither allow nor deny", "write the ACL as varve acl list prints it");
         }
-        AccessRule exact = RuleText.of(word.equals("allow"), who, operation, thing, host, isLiteral);
+        AccessRule exact = AclSyntax.of(word.equals("allow"), who, operation, thing, host, isLiteral);
         try (VarveClient client = connection.client(console)) {
             AccessMessages calls = AdminMessages.of(client).securityMessages();
             List<AccessRule> stored =
@@ -78,11 +78,11 @@ final class AclRemove implements Callable<Integer> {
                     .orElseThrow(() -> new CommandFailure(
                             ExitStatus.NOT_FOUND,
                             "RESOURCE_NOT_FOUND",
-                            "there is no ACL \"" + RuleText.of(exact) + "\"",
+                            "there is no ACL \"" + AclSyntax.of(exact) + "\"",
                             "list the ACLs with varve acl list"));
             var request = ChangeRulesRequest.newBuilder().addRemoved(acl).build();
             connection.ask(console, () -> calls.changeRules(request).join());
-            console.println("removed: " + RuleText.of(acl));
+            console.println("removed: " + AclSyntax.of(acl));
         }
         return ExitStatus.OK.code();
     }

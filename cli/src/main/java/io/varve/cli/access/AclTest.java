@@ -90,7 +90,7 @@ final class AclTest implements Callable<Integer> {
             console.println(ProtoJson.of(answer));
         } else {
             String why = answer.hasRule()
-                    ? "by the ACL: " + RuleText.of(answer.getRule())
+                    ? "by the ACL: " + AclSyntax.of(answer.getRule())
                     : answer.getAllowed() ? "as a super user" : "no ACL allows it";
             console.println((answer.getAllowed() ? "yes, " : "no, ") + why);
         }

@@ -40,7 +40,7 @@ final class QuotaList implements Callable<Integer> {
         Table table = new Table("WHO", ">PRODUCE", ">CONSUME");
         all.getQuotasList()
                 .forEach(quota -> table.row(
-                        RuleText.who(quota.getPrincipal()),
+                        AclSyntax.who(quota.getPrincipal()),
                         rate(quota.getProduceBytesPerSecond()),
                         rate(quota.getConsumeBytesPerSecond())));
         console.print(output.json() ? ProtoJson.of(all) + "\n" : table.render());

@@ -76,11 +76,11 @@ final class QuotaSet implements Callable<Integer> {
             AclInput input = AclInput.of(console, connection, calls);
             boolean removes = quota.getProduceBytesPerSecond() == 0 && quota.getConsumeBytesPerSecond() == 0;
             // A stored quota can be removed even if no client can have its principal.
-            quota.setPrincipal(removes && isStored(calls) ? RuleText.principal(who) : input.principal(who));
+            quota.setPrincipal(removes && isStored(calls) ? AclSyntax.principal(who) : input.principal(who));
             connection.ask(console, () -> calls.setQuota(quota.build()).join());
             input.printNotes(console);
         }
-        console.println("quota of " + RuleText.who(quota.getPrincipal()) + " at each node:"
+        console.println("quota of " + AclSyntax.who(quota.getPrincipal()) + " at each node:"
                 + (produce == null ? "" : " produce " + QuotaList.rate(produce))
                 + (consume == null ? "" : " consume " + QuotaList.rate(consume)));
         return ExitStatus.OK.code();
@@ -88,6 +88,6 @@ final class QuotaSet implements Callable<Integer> {
 
     private boolean isStored(AccessMessages calls) {
         return connection.ask(console, () -> calls.quotas().join()).getQuotasList().stream()
-                .anyMatch(quota -> quota.getPrincipal().equals(RuleText.principal(who)));
+                .anyMatch(quota -> quota.getPrincipal().equals(AclSyntax.principal(who)));
     }
 }

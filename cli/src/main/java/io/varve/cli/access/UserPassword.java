@@ -48,7 +48,7 @@ final class UserPassword implements Callable<Integer> {
             AccessMessages calls = AdminMessages.of(client).securityMessages();
             String who = name != null
                     ? name
-                    : RuleText.who(
+                    : AclSyntax.who(
                             connection.ask(console, () -> calls.whoAmI().join()).getPrincipal());
             SetUserRequest request = SetUserRequest.newBuilder()
                     .setName(who)

@@ -32,7 +32,7 @@ final class UserWhoAmI implements Callable<Integer> {
             WhoAmIResponse me = connection.ask(
                     console,
                     () -> AdminMessages.of(client).securityMessages().whoAmI().join());
-            console.println(RuleText.who(me.getPrincipal()) + (me.getSuperUser() ? ", a super user" : ""));
+            console.println(AclSyntax.who(me.getPrincipal()) + (me.getSuperUser() ? ", a super user" : ""));
         }
         return ExitStatus.OK.code();
     }

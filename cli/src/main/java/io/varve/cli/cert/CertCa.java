@@ -23,9 +23,9 @@ final class CertCa implements Callable<Integer> {
     @Option(
             names = "--dir",
             paramLabel = "DIR",
-            defaultValue = Authority.DIRECTORY,
+            defaultValue = CertificateAuthority.DIRECTORY,
             description = "The directory to write ca.crt and ca.key to (default: ${DEFAULT-VALUE}).")
-    private Path directory = Path.of(Authority.DIRECTORY);
+    private Path directory = Path.of(CertificateAuthority.DIRECTORY);
 
     CertCa(Console console) {
         this.console = console;
@@ -33,9 +33,9 @@ final class CertCa implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        Authority.create(directory);
-        console.println(directory.resolve(Authority.CERTIFICATE) + "  for every node and client");
-        console.println(directory.resolve(Authority.KEY)
+        CertificateAuthority.create(directory);
+        console.println(directory.resolve(CertificateAuthority.CERTIFICATE) + "  for every node and client");
+        console.println(directory.resolve(CertificateAuthority.KEY)
                 + "  signs certificates: keep it secret, and do not copy it to nodes or clients");
         console.println("next: varve cert node 1 --names HOST,...");
         return ExitStatus.OK.code();

@@ -19,7 +19,7 @@ final class CertClient implements Callable<Integer> {
     private final Console console;
 
     @Mixin
-    private AuthorityOption authority = new AuthorityOption();
+    private CaDirectoryOption authority = new CaDirectoryOption();
 
     @Parameters(
             paramLabel = "NAME",

@@ -33,7 +33,7 @@ final class CertNode implements Callable<Integer> {
     private List<String> names = List.of();
 
     @Mixin
-    private AuthorityOption authority = new AuthorityOption();
+    private CaDirectoryOption authority = new CaDirectoryOption();
 
     CertNode(Console console) {
         this.console = console;

@@ -33,7 +33,7 @@ final class CertSign implements Callable<Integer> {
     private final Console console;
 
     @Mixin
-    private AuthorityOption authority = new AuthorityOption();
+    private CaDirectoryOption authority = new CaDirectoryOption();
 
     @Mixin
     private Confirmation confirmation = new Confirmation();
@@ -70,7 +70,7 @@ final class CertSign implements Callable<Integer> {
 
             throw unusable(file + " is not a certificate signing request, or is damaged");
         }
-        Authority signer = authority.open(console);
+        CertificateAuthority signer = authority.open(console);
         if (confirmation.given(
                 console, "The holder of the key for " + file + " will be authenticated as " + subject + ".")) {
             String serial = signer.sign(subject, key, authority.place(subject));

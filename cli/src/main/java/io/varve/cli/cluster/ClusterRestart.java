@@ -5,7 +5,7 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.LongWait;
+import io.varve.cli.WaitIndicator;
 import io.varve.cli.Units;
 import io.varve.cli.local.LocalNodes;
 import io.varve.cli.local.LocalRestart;
@@ -121,7 +121,7 @@ final class ClusterRestart implements Callable<Integer> {
                 .orElse("the cluster to be healthy");
         String wrong = "";
         String told = "";
-        try (LongWait wait = LongWait.of(console, what, LIMIT)) {
+        try (WaitIndicator wait = WaitIndicator.of(console, what, LIMIT)) {
             while (true) {
                 try {
                     DescribeClusterResponse health = nodes.health();

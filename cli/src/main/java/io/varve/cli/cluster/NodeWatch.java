@@ -5,7 +5,7 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.LongWait;
+import io.varve.cli.WaitIndicator;
 import io.varve.cli.Units;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
@@ -58,7 +58,7 @@ final class NodeWatch {
     /** Returns how many partitions the node leads when that gets no less any more. */
     int awaitFewestLeaders(int id) {
         int fewest = Integer.MAX_VALUE;
-        try (LongWait wait =
+        try (WaitIndicator wait =
                 connection.waitFor("other nodes to take over the partitions that node " + id + " leads", console)) {
             for (int same = 0; same < LOOKS_WITHOUT_CHANGE && fewest > 0; same++) {
                 int now = node(id).map(NodeListing::getLeaders).orElse(0);
@@ -73,7 +73,7 @@ final class NodeWatch {
 
     /** @param hint what to do when the time is up */
     void await(String what, int id, Predicate<Optional<NodeListing>> condition, String hint) {
-        try (LongWait wait = connection.waitFor(what, console)) {
+        try (WaitIndicator wait = connection.waitFor(what, console)) {
             while (!condition.test(node(id))) {
                 if (wait.elapsed().compareTo(wait.limit()) > 0) {
                     throw new CommandFailure(

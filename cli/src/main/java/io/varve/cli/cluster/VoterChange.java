@@ -6,7 +6,7 @@ import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
-import io.varve.cli.LongWait;
+import io.varve.cli.WaitIndicator;
 import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
 import io.varve.client.VarveClient;
@@ -74,7 +74,7 @@ final class VoterChange {
 
     /** Without a leader the change would go from node to node until one drops the connection or the timeout ends. */
     private static void requireQuorum(Console console, ConnectionOptions connection, ClusterMessages messages) {
-        try (LongWait wait = connection.waitFor("a leader of the metadata quorum", console)) {
+        try (WaitIndicator wait = connection.waitFor("a leader of the metadata quorum", console)) {
             Duration limit = Collections.min(List.of(ELECTION, wait.limit()));
             while (true) {
                 DescribeQuorumResponse quorum = wait.join(messages.describeQuorum());

@@ -101,7 +101,7 @@ final class Load implements Runnable {
     private void sendOne(Producer<byte[], byte[]> producer, int number, byte[] value) {
         ledger.sent(number, value, System.nanoTime());
         producer.send(
-                ProducerRecord.of(topic, Sightings.key(number), value),
+                ProducerRecord.of(topic, ObservedRecords.key(number), value),
                 (stored, error) -> completed(number, stored, error));
     }
 

@@ -14,12 +14,12 @@ final class Reader implements Runnable {
     private static final ObjectReader JSON = new JsonMapper().readerFor(JsonNode.class);
 
     private final Process member;
-    private final Sightings sightings;
+    private final ObservedRecords sightings;
     private volatile boolean killed;
     private volatile boolean ended;
     private volatile @Nullable IOException failure;
 
-    Reader(Process member, Sightings sightings) {
+    Reader(Process member, ObservedRecords sightings) {
         this.member = member;
         this.sightings = sightings;
     }

@@ -22,7 +22,7 @@ final class ReadingGroup {
     private final TemporaryCluster cluster;
     private final Display display;
     private final int partitionCount;
-    private final List<Sightings> sightings = new ArrayList<>();
+    private final List<ObservedRecords> sightings = new ArrayList<>();
     private final List<Reader> readers = new ArrayList<>();
     // Partitions by member, before the kill.
     private Map<String, List<Integer>> shares = Map.of();
@@ -35,13 +35,13 @@ final class ReadingGroup {
         this.display = display;
         this.partitionCount = partitionCount;
         for (int member = 0; member < MEMBERS; member++) {
-            sightings.add(new Sightings(records, partitionCount));
+            sightings.add(new ObservedRecords(records, partitionCount));
         }
     }
 
     /** Returns at once; they join when they can. */
     void start(String topic) throws IOException {
-        for (Sightings seen : sightings) {
+        for (ObservedRecords seen : sightings) {
             Reader reader = new Reader(cluster.consume(topic, NAME), seen);
             readers.add(reader);
             Thread thread = new Thread(reader, "demo-reader-" + readers.size());
@@ -104,7 +104,7 @@ final class ReadingGroup {
 
     /** How many were read; one that was read twice counts twice. */
     long records() {
-        return sightings.stream().mapToLong(Sightings::records).sum();
+        return sightings.stream().mapToLong(ObservedRecords::records).sum();
     }
 
     int times(int number) {
@@ -112,7 +112,7 @@ final class ReadingGroup {
     }
 
     Comparison compare(SentRecords ledger) {
-        return Sightings.compare(sightings, ledger);
+        return ObservedRecords.compare(sightings, ledger);
     }
 
     private static int assigned(Map<String, List<Integer>> shares) {

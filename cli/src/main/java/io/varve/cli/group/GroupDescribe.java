@@ -36,7 +36,7 @@ final class GroupDescribe implements Callable<Integer> {
     @Override
     public Integer call() {
         try (VarveClient client = connection.client(console)) {
-            return GroupLooks.show(console, connection, client, names, output.json(), GroupReport::members);
+            return GroupPrinter.show(console, connection, client, names, output.json(), GroupReport::members);
         }
     }
 }

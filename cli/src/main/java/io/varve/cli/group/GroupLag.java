@@ -45,7 +45,7 @@ final class GroupLag implements Callable<Integer> {
         try (VarveClient client = connection.client(console)) {
             return watch.run(
                     console,
-                    () -> GroupLooks.show(console, connection, client, names, output.json(), GroupReport::lag));
+                    () -> GroupPrinter.show(console, connection, client, names, output.json(), GroupReport::lag));
         }
     }
 }

@@ -4,9 +4,9 @@ package io.varve.cli.local;
 import io.varve.cli.Confirmation;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.LongWait;
+import io.varve.cli.WaitIndicator;
 import io.varve.cli.Units;
-import io.varve.cli.WaitingTime;
+import io.varve.cli.TimeoutVariable;
 import io.varve.cli.profile.Profiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -66,8 +66,8 @@ final class LocalDown implements Callable<Integer> {
         }
         try (FileChannel lock = local.lock()) {
             LocalState state = local.state().orElseThrow();
-            Duration limit = WaitingTime.orAtLeast(NodeStop.LIMIT, timeout, console);
-            try (LongWait wait = LongWait.of(console, "the nodes to stop", limit)) {
+            Duration limit = TimeoutVariable.orAtLeast(NodeStop.LIMIT, timeout, console);
+            try (WaitIndicator wait = WaitIndicator.of(console, "the nodes to stop", limit)) {
                 new NodeStop(local, console).stop(state.nodes(), wait, !wipe);
             }
             for (LocalNode node : state.nodes()) {

@@ -4,7 +4,7 @@ package io.varve.cli.local;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.LongWait;
+import io.varve.cli.WaitIndicator;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ public final class LocalRestart {
                         "node " + id + " is not part of the local cluster in " + local.root(),
                         "select another local cluster with --dir, or restart other nodes with --with COMMAND"));
         try (FileChannel lock = local.lock()) {
-            try (LongWait wait = LongWait.of(console, "node " + id + " to stop", NodeStop.LIMIT)) {
+            try (WaitIndicator wait = WaitIndicator.of(console, "node " + id + " to stop", NodeStop.LIMIT)) {
                 new NodeStop(local, console).stop(List.of(node), wait, false);
             }
             LocalNode stopped = LocalNode.stopped(id, node.portBase());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.local;
 
-import io.varve.cli.cert.Authority;
+import io.varve.cli.cert.CertificateAuthority;
 import io.varve.cli.cert.Subject;
 import io.varve.cli.profile.Profile;
 import io.varve.cli.profile.Profiles;
@@ -59,7 +59,7 @@ public final class LocalSecurity {
     }
 
     public Path authorities() {
-        return login().resolve(Authority.CERTIFICATE);
+        return login().resolve(CertificateAuthority.CERTIFICATE);
     }
 
     public Path password() {
@@ -78,7 +78,7 @@ public final class LocalSecurity {
         write(password(), password);
         write(login().resolve("admin"), USER + ":" + password);
         write(login().resolve("http-token"), drawn());
-        Authority.create(login());
+        CertificateAuthority.create(login());
     }
 
     /** Lines for node.yaml. A node works in its own directory, wherever the whole is moved. */
@@ -149,7 +149,7 @@ public final class LocalSecurity {
         Path place = local.data(node).resolve("tls");
         if (!Files.exists(place)) {
             Path made = login().resolve("node-" + node);
-            Authority.open(login()).issue(Subject.node(node, List.of("localhost", "127.0.0.1")), made);
+            CertificateAuthority.open(login()).issue(Subject.node(node, List.of("localhost", "127.0.0.1")), made);
             Files.move(made, place);
         }
     }

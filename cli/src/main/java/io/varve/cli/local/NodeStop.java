@@ -4,7 +4,7 @@ package io.varve.cli.local;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.LongWait;
+import io.varve.cli.WaitIndicator;
 import io.varve.cli.Units;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ final class NodeStop {
      *
      * @param tellStopped whether to name those that did not run
      */
-    void stop(List<LocalNode> nodes, LongWait wait, boolean tellStopped) {
+    void stop(List<LocalNode> nodes, WaitIndicator wait, boolean tellStopped) {
         List<LocalNode> stopping = new ArrayList<>();
         for (LocalNode node : nodes) {
             if (node.isAlive()) {

@@ -5,7 +5,7 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Interruption;
-import io.varve.cli.LongWait;
+import io.varve.cli.WaitIndicator;
 import io.varve.cli.Throughput;
 import io.varve.cli.Units;
 import io.varve.client.Consumer;
@@ -34,7 +34,7 @@ final class Reading {
     private final RecordPrinter printer;
     private final ReadPlan plan;
     private final long limit;
-    private final Supplier<LongWait> silences;
+    private final Supplier<WaitIndicator> silences;
 
     // Those that are not read to their end yet.
     private final Map<TopicPartition, ReadPlan.Range> open;
@@ -44,7 +44,7 @@ final class Reading {
     private boolean toldWaiting;
 
     /** @param silences begins one whenever nothing comes */
-    Reading(Console console, ReadPlan plan, RecordPrinter printer, long limit, Supplier<LongWait> silences) {
+    Reading(Console console, ReadPlan plan, RecordPrinter printer, long limit, Supplier<WaitIndicator> silences) {
         this.console = console;
         this.plan = plan;
         this.printer = printer;
@@ -93,7 +93,7 @@ final class Reading {
     private void read(Consumer<byte[], byte[]> consumer, AtomicBoolean interrupted) {
         consumer.assign(open.keySet());
         open.forEach((partition, range) -> consumer.seek(partition, range.begin()));
-        LongWait silence = silences.get();
+        WaitIndicator silence = silences.get();
         try {
             while (!interrupted.get() && printed < limit && !open.isEmpty()) {
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
@@ -161,7 +161,7 @@ final class Reading {
     }
 
     /** What is below the high watermark is there: if it does not come, the cluster is in trouble. */
-    private void checkPatience(Consumer<byte[], byte[]> consumer, LongWait silence) {
+    private void checkPatience(Consumer<byte[], byte[]> consumer, WaitIndicator silence) {
         if (plan.follow()) {
             return;
         }

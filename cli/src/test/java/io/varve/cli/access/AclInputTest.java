@@ -45,7 +45,7 @@ class AclInputTest {
             cn=ldap                    | group:a b           | *   | deny cn=ldap read group:a b
             """)
     void shouldCorrectWhatHasOneMeaning(String who, String thing, String host, String expected) {
-        assertThat(RuleText.of(input.acl(false, who, "read", thing, host, false)))
+        assertThat(AclSyntax.of(input.acl(false, who, "read", thing, host, false)))
                 .isEqualTo(expected);
     }
 
@@ -66,7 +66,7 @@ class AclInputTest {
 
     @Test
     void shouldFindEveryStoredAclByTheWordsThatListIt() {
-        AccessRule plain = RuleText.of(false, "billing", "read", "topic:orders*", "", false);
+        AccessRule plain = AclSyntax.of(false, "billing", "read", "topic:orders*", "", false);
         List<AccessRule> stored = List.of(
                 plain,
                 plain.toBuilder().setName("orders*").setIsPrefix(false).build(),
@@ -85,10 +85,10 @@ class AclInputTest {
             List<String> words = AclWords.of(acl);
             String host = words.contains("--from") ? words.get(words.size() - 1) : "";
             AccessRule typed =
-                    RuleText.of(false, words.get(1), words.get(2), words.get(3), host, words.contains("--literal"));
+                    AclSyntax.of(false, words.get(1), words.get(2), words.get(3), host, words.contains("--literal"));
             assertThat(input.find(stored, typed)).contains(acl);
         }
-        assertThat(input.find(stored, RuleText.of(false, "/CN=billing", "read", "topic:orders*", "", false)))
+        assertThat(input.find(stored, AclSyntax.of(false, "/CN=billing", "read", "topic:orders*", "", false)))
                 .contains(stored.get(4));
     }
 

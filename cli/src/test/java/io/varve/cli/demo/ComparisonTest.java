@@ -11,7 +11,7 @@ class ComparisonTest {
     private static final int RECORDS = 4;
 
     private final SentRecords ledger = new SentRecords(RECORDS, 2);
-    private final Sightings read = new Sightings(RECORDS, 2);
+    private final ObservedRecords read = new ObservedRecords(RECORDS, 2);
 
     /** Numbers 0 and 2 in partition 0, 1 and 3 in partition 1. */
     private void sendAndAcknowledgeAll() {
@@ -22,7 +22,7 @@ class ComparisonTest {
     }
 
     private void see(int number) {
-        read.saw(number % 2, number / 2, Sightings.key(number), value(number));
+        read.saw(number % 2, number / 2, ObservedRecords.key(number), value(number));
     }
 
     private static byte[] value(int number) {
@@ -64,8 +64,8 @@ class ComparisonTest {
         for (int number : new int[] {0, 1, 2, 3}) {
             see(number);
         }
-        read.saw(0, 2, Sightings.key(0), value(0));
-        read.saw(0, 3, Sightings.key(0), value(0));
+        read.saw(0, 2, ObservedRecords.key(0), value(0));
+        read.saw(0, 3, ObservedRecords.key(0), value(0));
 
         assertThat(read.compare(ledger)).isEqualTo(new Comparison(6, 0, 2, 0, 0, 0));
     }
@@ -73,8 +73,8 @@ class ComparisonTest {
     @Test
     void shouldNoticeOtherBytesAndOtherPlaces() {
         sendAndAcknowledgeAll();
-        read.saw(0, 0, Sightings.key(0), value(7));
-        read.saw(0, 9, Sightings.key(2), value(2));
+        read.saw(0, 0, ObservedRecords.key(0), value(7));
+        read.saw(0, 9, ObservedRecords.key(2), value(2));
         see(1);
         see(3);
 
@@ -94,14 +94,14 @@ class ComparisonTest {
     @Test
     void shouldAddUpWhatTwoHaveSharedAndBothHaveSeen() {
         sendAndAcknowledgeAll();
-        Sightings other = new Sightings(RECORDS, 2);
+        ObservedRecords other = new ObservedRecords(RECORDS, 2);
         see(0);
         see(1);
         see(2);
-        other.saw(0, 1, Sightings.key(2), value(2));
-        other.saw(1, 1, Sightings.key(3), value(3));
+        other.saw(0, 1, ObservedRecords.key(2), value(2));
+        other.saw(1, 1, ObservedRecords.key(3), value(3));
 
-        Comparison both = Sightings.compare(List.of(read, other), ledger);
+        Comparison both = ObservedRecords.compare(List.of(read, other), ledger);
 
         assertThat(both).isEqualTo(new Comparison(5, 0, 1, 0, 0, 0));
         assertThat(both.isComplete()).isTrue();
@@ -114,7 +114,7 @@ class ComparisonTest {
         for (int number = 0; number < RECORDS; number++) {
             see(number);
         }
-        read.saw(1, 2, Sightings.key(4), value(4));
+        read.saw(1, 2, ObservedRecords.key(4), value(4));
         read.saw(1, 3, "x".getBytes(StandardCharsets.UTF_8), value(4));
         read.saw(1, 4, null, value(4));
 

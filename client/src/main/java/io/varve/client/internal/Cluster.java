@@ -191,7 +191,7 @@ public final class Cluster {
     }
 
     private <Q, R> CompletableFuture<R> inquire(MethodDescriptor<Q, R> method, Q question, boolean repeatable) {
-        return untilClosed(new Inquiry<>(
+        return untilClosed(new RetryingCall<>(
                         connections,
                         choice,
                         timer,

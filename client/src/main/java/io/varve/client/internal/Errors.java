@@ -43,8 +43,8 @@ public final class Errors {
         if (failure instanceof VarveException known) {
             return known.details();
         }
-        if (Defects.linkage(failure) != null) {
-            return Defects.of(failure, what, Outcome.INDETERMINATE);
+        if (InternalErrors.linkage(failure) != null) {
+            return InternalErrors.of(failure, what, Outcome.INDETERMINATE);
         }
         Optional<Error> sent = ErrorReasons.fromThrowable(failure);
         if (sent.isPresent()) {

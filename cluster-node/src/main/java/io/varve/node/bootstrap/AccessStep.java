@@ -12,7 +12,7 @@ import io.varve.broker.security.Passwords;
 import io.varve.grpc.PublicServices;
 import io.varve.grpc.call.CallInterceptor;
 import io.varve.metadata.access.AccessMode;
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.image.FeatureRange;
@@ -135,7 +135,7 @@ final class AccessStep implements NodeStep {
                 ? CompletableFuture.completedFuture(null)
                 : controller
                         .controller()
-                        .by(Asker.CLUSTER)
+                        .by(ClientPrincipal.CLUSTER)
                         .change(next.get())
                         .thenRun(() -> control()
                                 .audit()

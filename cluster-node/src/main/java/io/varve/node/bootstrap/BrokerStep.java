@@ -39,7 +39,7 @@ final class BrokerStep implements NodeStep {
     private static final long LEAVE_SECONDS = 5;
 
     private final NodeConfig config;
-    private final Reachable reachable;
+    private final AdvertisedAddresses reachable;
     private final DataDirectoryStep data;
     private final MetadataStep metadata;
     private final ControllerStep controller;
@@ -58,7 +58,7 @@ final class BrokerStep implements NodeStep {
      */
     BrokerStep(
             NodeConfig config,
-            Reachable reachable,
+            AdvertisedAddresses reachable,
             DataDirectoryStep data,
             MetadataStep metadata,
             ControllerStep controller,

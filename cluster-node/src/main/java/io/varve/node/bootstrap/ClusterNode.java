@@ -44,7 +44,7 @@ public final class ClusterNode implements AutoCloseable {
     private final DiskWatch disk;
     private final HttpStep http;
     private final BrokerStep broker;
-    private final Foundation base;
+    private final CoreSteps base;
     private final GroupsStep groups;
     private final PartitionsStep partitions;
     private final ListenersStep listeners;
@@ -77,7 +77,7 @@ public final class ClusterNode implements AutoCloseable {
         var controller = new ControllerStep(config, threads, peers, metadata);
         this.broker = new BrokerStep(
                 config,
-                new Reachable(addresses, peers),
+                new AdvertisedAddresses(addresses, peers),
                 data,
                 metadata,
                 controller,
@@ -87,7 +87,7 @@ public final class ClusterNode implements AutoCloseable {
         broker.onOffline(disk::failed);
         broker.askDisk(disk::isNearlyFull);
         var access = new AccessStep(config.network(), metadata, controller, certificate, changes, health, tasks);
-        this.base = new Foundation(config, threads, data, peers, metadata, controller, broker, access);
+        this.base = new CoreSteps(config, threads, data, peers, metadata, controller, broker, access);
         var push = new PushStep(base);
         this.groups = new GroupsStep(base);
         this.partitions = new PartitionsStep(base, push, groups, changes, () -> stopWanted, this::metadataLost);

@@ -22,7 +22,7 @@ final class DataPlanes {
     private DataPlanes() {}
 
     static DataPlane create(
-            Foundation base, PartitionLookup lookup, PeerCalls peers, DiskWatch disk, NodeMetrics metrics) {
+            CoreSteps base, PartitionLookup lookup, PeerCalls peers, DiskWatch disk, NodeMetrics metrics) {
         ProducerIdBlocks blocks = new ProducerIdBlocks(() -> {
             BrokerRef self = base.broker().broker();
             return base.controller().controller().allocateProducerIds(self.nodeId(), self.brokerEpoch());

@@ -26,12 +26,12 @@ final class GroupsStep implements NodeStep {
     private static final Logger LOG = LoggerFactory.getLogger(GroupsStep.class);
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(10);
 
-    private final Foundation base;
+    private final CoreSteps base;
     private volatile @Nullable GroupLagSampler sampler; // volatile: set at the start, read by scrapes
     private @Nullable GroupCoordinator coordinator;
     private @Nullable InternalTopic led;
 
-    GroupsStep(Foundation base) {
+    GroupsStep(CoreSteps base) {
         this.base = base;
     }
 

@@ -35,7 +35,7 @@ public final class NodeFormat {
      *     INCONSISTENT_NODE_ID if they were formatted as something else
      */
     public static DirectoryIdentity format(
-            NodeConfig config, Optional<UUID> clusterId, Formation formation, boolean again) throws StartFailure {
+            NodeConfig config, Optional<UUID> clusterId, InitialVoterSpec formation, boolean again) throws StartFailure {
         Path directory = config.storage().directory();
         try {
             Optional<DirectoryIdentity> existing = identify(directory);
@@ -119,7 +119,7 @@ public final class NodeFormat {
     }
 
     /** A directory that was formatted for this node stays what it is, so that a vote once lost is not given again. */
-    private static void formatRaft(NodeConfig config, DirectoryIdentity identity, Formation formation)
+    private static void formatRaft(NodeConfig config, DirectoryIdentity identity, InitialVoterSpec formation)
             throws StartFailure {
         Optional<RaftFormat> present = raftFormat(config);
         if (present.isPresent() && present.get().identity().equals(raftIdentity(identity))) {

@@ -43,7 +43,7 @@ import java.util.concurrent.CompletableFuture;
 /** Reads the state of this node's parts for the broker. <i>Thread-safe.</i> */
 final class NodeInspector implements LocalNodeState {
 
-    private final Foundation base;
+    private final CoreSteps base;
     private final NodeConfig config;
     private final int nodeId;
     private final NodePartitions partitions;
@@ -54,7 +54,7 @@ final class NodeInspector implements LocalNodeState {
     private final List<MemoryBudget> budgets;
 
     NodeInspector(
-            Foundation base,
+            CoreSteps base,
             NodePartitions partitions,
             DiskWatch disk,
             NodeHealth health,

@@ -37,7 +37,7 @@ final class PartitionsStep implements NodeStep {
     private static final long LOOK_MILLIS = 100;
     private static final long COMPLAIN_LOOKS = 50;
 
-    private final Foundation base;
+    private final CoreSteps base;
     private final PushStep push;
     private final GroupsStep groups;
     private final ChangeBell changes;
@@ -69,7 +69,7 @@ final class PartitionsStep implements NodeStep {
      * @param onFatal hears when this node's replicas can follow the metadata no further
      */
     PartitionsStep(
-            Foundation base,
+            CoreSteps base,
             PushStep push,
             GroupsStep groups,
             ChangeBell changes,

@@ -8,7 +8,7 @@ import io.varve.node.partition.ReplicaMetadata;
 import io.varve.node.push.GrpcPeers;
 import io.varve.node.push.InSyncRequests;
 import io.varve.node.push.PushSettings;
-import io.varve.node.push.PushWorld;
+import io.varve.node.push.PushDependencies;
 import io.varve.node.push.ReplicaPush;
 import io.varve.proto.Release;
 import io.varve.replication.Partition;
@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 /** Push replication: the links to other nodes, and the service for theirs. Comes before the partitions, which it carries. */
 final class PushStep implements NodeStep {
 
-    private final Foundation base;
+    private final CoreSteps base;
     private volatile @Nullable NodePartitions partitions; // written at the start, read by network loops
     private @Nullable ReplicaPush push;
 
-    PushStep(Foundation base) {
+    PushStep(CoreSteps base) {
         this.base = base;
     }
 
@@ -49,7 +49,7 @@ final class PushStep implements NodeStep {
                 base.peers().tls());
         ReplicaPush made = new ReplicaPush(
                 self,
-                new PushWorld(base.threads().loops(), this::find, new Metadata()),
+                new PushDependencies(base.threads().loops(), this::find, new Metadata()),
                 settings,
                 new InSyncRequests(nodeId, base.controller().controller()::alterPartition),
                 transport);
@@ -83,7 +83,7 @@ final class PushStep implements NodeStep {
                         .orElse(null);
     }
 
-    private final class Metadata implements PushWorld.Metadata {
+    private final class Metadata implements PushDependencies.Metadata {
 
         @Override
         public long appliedIndex() {

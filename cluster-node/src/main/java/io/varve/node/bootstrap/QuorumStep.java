@@ -71,7 +71,7 @@ final class QuorumStep implements NodeStep {
     private volatile boolean stopping; // volatile: set by whoever stops, read in turns
     private volatile boolean
             heardWhoVotes; // volatile: whether another node has said who votes since this one has no vote
-    private volatile @Nullable OwnVoter own; // volatile: written in turns, read by every thread
+    private volatile @Nullable LocalVoter own; // volatile: written in turns, read by every thread
     private volatile @Nullable MetadataQuorum quorum; // volatile: written in turns, read by every thread
 
     /** A part that depends on this node's vote. Called one at a time. */
@@ -204,7 +204,7 @@ final class QuorumStep implements NodeStep {
     /** Starts this node's voter, which waits for others if it has to. Without a vote when it turns out that it has none. */
     private void begin() throws StartFailure, InterruptedException, IOException {
         boolean joins = joins();
-        OwnVoter starting = new OwnVoter(config, addresses, threads, data, peers, health, known(), this::mustStop);
+        LocalVoter starting = new LocalVoter(config, addresses, threads, data, peers, health, known(), this::mustStop);
         own = starting;
         try {
             RatisQuorum started = starting.start();
@@ -259,7 +259,7 @@ final class QuorumStep implements NodeStep {
     /** The quorum's leader wants this node to vote: in turns. Returns as whom it does, or will when it is added. */
     private VoterSet.Voter grant(VoterSet voters) throws StartFailure, InterruptedException, IOException {
         known().learn(voters);
-        Optional<RatisQuorum> present = Optional.ofNullable(own).flatMap(OwnVoter::quorum);
+        Optional<RatisQuorum> present = Optional.ofNullable(own).flatMap(LocalVoter::quorum);
         if (present.isPresent()) {
             present.get().noteVoters(voters);
         } else {
@@ -275,7 +275,7 @@ final class QuorumStep implements NodeStep {
             begin();
         }
         String name = Optional.ofNullable(own)
-                .flatMap(OwnVoter::quorum)
+                .flatMap(LocalVoter::quorum)
                 .map(RatisQuorum::name)
                 .orElseThrow(() -> new StartFailure(
                         Reason.QUORUM_UNAVAILABLE,
@@ -286,7 +286,7 @@ final class QuorumStep implements NodeStep {
 
     /** Ended by Ratis, or by what other voters say: they are asked once more before anything is given up. */
     private void leave(RatisQuorum voter) {
-        OwnVoter leaving = own;
+        LocalVoter leaving = own;
         if (mustStop() || leaving == null || !leaving.quorum().equals(Optional.of(voter))) {
             return;
         }
@@ -316,7 +316,7 @@ final class QuorumStep implements NodeStep {
         public void onVoters(VoterSet voters) {
             inTurn(() -> {
                 known().learn(voters);
-                OwnVoter present = own;
+                LocalVoter present = own;
                 if (voters.contains(voter.name())
                         && present != null
                         && present.quorum().equals(Optional.of(voter))) {
@@ -365,7 +365,7 @@ final class QuorumStep implements NodeStep {
         inTurn(() -> {
             VoterSet newest = told.index() > known().decided().index() ? told : known().decided();
             Optional.ofNullable(own)
-                    .flatMap(OwnVoter::quorum)
+                    .flatMap(LocalVoter::quorum)
                     .filter(voter -> Generations.of(newest.index())
                             > Generations.of(voter.voters().index()))
                     .ifPresent(voter -> {
@@ -446,7 +446,7 @@ final class QuorumStep implements NodeStep {
         if (turns != null) {
             ThreadPools.stop("voter", turns);
         }
-        OwnVoter last = own;
+        LocalVoter last = own;
         if (last != null) {
             last.stop();
         }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /** Assembles the broker, and the services that the listeners and the peer port serve. */
 final class ServicesStep implements NodeStep {
 
-    private final Foundation base;
+    private final CoreSteps base;
     private final NodeConfig config;
     private final PartitionsStep partitions;
     private final GroupsStep groups;
@@ -45,7 +45,7 @@ final class ServicesStep implements NodeStep {
 
     /** @param settings what the node was started with, for people */
     ServicesStep(
-            Foundation base,
+            CoreSteps base,
             PartitionsStep partitions,
             GroupsStep groups,
             ChangeBell changes,

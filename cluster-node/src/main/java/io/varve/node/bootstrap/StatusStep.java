@@ -9,11 +9,11 @@ import java.time.Duration;
 /** Lets other nodes see what this node's start waits for, and feeds the node's contact with the cluster into its health. */
 final class StatusStep implements NodeStep {
 
-    private final Foundation base;
+    private final CoreSteps base;
     private final PushStep push;
     private final NodeHealth health;
 
-    StatusStep(Foundation base, PushStep push, NodeHealth health) {
+    StatusStep(CoreSteps base, PushStep push, NodeHealth health) {
         this.base = base;
         this.push = push;
         this.health = health;

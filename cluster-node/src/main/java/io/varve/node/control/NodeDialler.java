@@ -7,7 +7,7 @@ import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.controller.ReplicaAnswer;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.ReplicaReport;
-import io.varve.metadata.runtime.NodeReach;
+import io.varve.metadata.runtime.NodeProbe;
 import io.varve.node.config.HostPort;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.peer.PeerChannels.Use;
@@ -34,7 +34,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Reaches out to nodes' peer ports. Dials are plain TCP, on threads of their own because resolving a name may take long:
  * what is asked is whether the process is there, not whether it is well. <i>Thread-safe.</i>
  */
-public final class NodeDialler implements NodeReach {
+public final class NodeDialler implements NodeProbe {
 
     private static final int CONNECT_MILLIS = 1000;
     private static final int CUT_MILLIS = 50;

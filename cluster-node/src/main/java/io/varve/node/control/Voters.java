@@ -40,7 +40,7 @@ public final class Voters implements VoterPort, AutoCloseable {
     private final Supplier<@Nullable ControllerLoop> here;
     private final long attemptNanos;
     private final Duration silence;
-    private final Map<Integer, HeartbeatLine> lines = new ConcurrentHashMap<>();
+    private final Map<Integer, HeartbeatStream> lines = new ConcurrentHashMap<>();
     private volatile IntConsumer onBroken = voter -> {}; // volatile: set at the start, read by event loops
     private volatile Consumer<List<Integer>> onChanged =
             order -> {}; // volatile: set at the start, read by every thread
@@ -163,7 +163,7 @@ public final class Voters implements VoterPort, AutoCloseable {
         if (channel.isEmpty()) {
             return unreachable(voter);
         }
-        return lines.computeIfAbsent(voter, id -> new HeartbeatLine(silence, answered -> broke(id, answered)))
+        return lines.computeIfAbsent(voter, id -> new HeartbeatStream(silence, answered -> broke(id, answered)))
                 .send(channel.get(), heartbeat);
     }
 
@@ -183,6 +183,6 @@ public final class Voters implements VoterPort, AutoCloseable {
     /** Ends the streams of heartbeats. */
     @Override
     public void close() {
-        lines.values().forEach(HeartbeatLine::close);
+        lines.values().forEach(HeartbeatStream::close);
     }
 }

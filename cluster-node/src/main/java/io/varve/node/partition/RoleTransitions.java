@@ -13,7 +13,7 @@ import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.stream.MetadataUpdate;
-import io.varve.node.partition.Departures.Farewell;
+import io.varve.node.partition.ReplicaDeletions.Farewell;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionRuntime;
 import io.varve.replication.protocol.NodeRegistry;
@@ -53,7 +53,7 @@ final class RoleTransitions {
     private final PartitionTable table;
     private final ReplicaRoles roles;
     private final Map<ReplicaId, RoleChange> unfinished = new LinkedHashMap<>();
-    private final Departures departures;
+    private final ReplicaDeletions departures;
     private final DamagedReplicas damaged;
     private final LongAdder uncleanElections = new LongAdder();
     private final Map<LogId, Integer> uncleanEpochs = new ConcurrentHashMap<>(); // in which a loss was told
@@ -73,7 +73,7 @@ final class RoleTransitions {
         this.directory = directory;
         this.runtime = runtime;
         this.table = table;
-        this.departures = new Departures(runtime.coldReads());
+        this.departures = new ReplicaDeletions(runtime.coldReads());
         this.roles = new ReplicaRoles(nodeId);
         directory.logs().keySet().forEach(id -> roles.found(new ReplicaId(id.topicId(), id.partition())));
     }

@@ -30,7 +30,7 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
 
     private static final int TICKS_WHILE_QUIET = 5;
 
-    private final PushWorld world;
+    private final PushDependencies world;
     private final PushSettings settings;
     private final PeerInbox inbox;
     private final Loop loop;
@@ -39,7 +39,7 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
     private final AtomicLong lastId = new AtomicLong();
     private boolean stopped;
 
-    InboxShell(NodeIdentity self, PushWorld world, PushSettings settings, Loop.Factory loops) {
+    InboxShell(NodeIdentity self, PushDependencies world, PushSettings settings, Loop.Factory loops) {
         this.world = world;
         this.settings = settings;
         this.inbox = new PeerInbox(self, settings.inbox(), this);

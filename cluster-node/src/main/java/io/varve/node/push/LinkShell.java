@@ -40,7 +40,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     private static final int TICKS_WHILE_UP = 5;
 
     private final int peer;
-    private final PushWorld world;
+    private final PushDependencies world;
     private final PushSettings settings;
     private final PeerTransport transport;
     private final PeerLink link;
@@ -58,7 +58,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     LinkShell(
             int peer,
             NodeIdentity self,
-            PushWorld world,
+            PushDependencies world,
             PushSettings settings,
             LinkSettings link,
             PeerTransport transport) {

@@ -33,7 +33,7 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
     private static final int JITTER_NANOS = 20_000_000;
 
     private final NodeIdentity self;
-    private final PushWorld world;
+    private final PushDependencies world;
     private final PushSettings settings;
     private final InSyncRequests inSync;
     private final PeerTransport transport;
@@ -44,14 +44,14 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
     private boolean closed; // guarded by this
 
     public ReplicaPush(
-            NodeIdentity self, PushWorld world, PushSettings settings, InSyncRequests inSync, PeerTransport transport) {
+            NodeIdentity self, PushDependencies world, PushSettings settings, InSyncRequests inSync, PeerTransport transport) {
         this(self, world, settings, inSync, transport, node -> unlikeOthers(settings.link()));
     }
 
     /** @param linkSettings for the link to each node */
     public ReplicaPush(
             NodeIdentity self,
-            PushWorld world,
+            PushDependencies world,
             PushSettings settings,
             InSyncRequests inSync,
             PeerTransport transport,

@@ -30,7 +30,7 @@ public final class VoterPoll {
                 known.toAsk().stream().filter(node -> node != self).toList();
         if (!others.isEmpty()) {
             turn = (turn + 1) % others.size();
-            VoterQuestions.ask(others.get(turn), clusterId, channels, listener);
+            VoterSetQueries.ask(others.get(turn), clusterId, channels, listener);
         }
     }
 }

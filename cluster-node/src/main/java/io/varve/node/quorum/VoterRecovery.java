@@ -81,7 +81,7 @@ public final class VoterRecovery {
                 Thread.sleep(PAUSE_MILLIS);
                 MetadataImage image = stream.image();
                 if (image.index() >= index) {
-                    Optional<VoterSet> voters = VoterQuestions.votersAt(image, others, channels);
+                    Optional<VoterSet> voters = VoterSetQueries.votersAt(image, others, channels);
                     if (voters.isPresent()) {
                         return Optional.of(new Decided(image, voters.get()));
                     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.quorum;
 
-import io.varve.metadata.VoterLife;
+import io.varve.metadata.VoterIncarnation;
 import io.varve.metadata.ratis.RaftDirectory;
 import io.varve.metadata.ratis.RaftStartException;
 import io.varve.metadata.ratis.RaftStartException.Kind;
@@ -86,7 +86,7 @@ public final class VoterStart {
             }
             long asked = System.nanoTime();
             ask(graceMillis);
-            if (laterLife != VoterLife.NONE) {
+            if (laterLife != VoterIncarnation.NONE) {
                 return Outcome.SET_BACK;
             }
             if (others.size() - missing.size() < needed) {
@@ -112,10 +112,10 @@ public final class VoterStart {
         findOthers();
         beginLife();
         ask(CALL_MILLIS);
-        if (laterLife == VoterLife.NONE && missing.size() < others.size()) {
+        if (laterLife == VoterIncarnation.NONE && missing.size() < others.size()) {
             directory.admitLife(life);
         }
-        return laterLife != VoterLife.NONE;
+        return laterLife != VoterIncarnation.NONE;
     }
 
     /**

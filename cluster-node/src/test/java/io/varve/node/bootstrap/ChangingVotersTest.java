@@ -83,7 +83,7 @@ class ChangingVotersTest {
                                 .map(text -> '"' + text + '"')
                                 .collect(Collectors.joining(", "))));
         configs.put(4, fourth);
-        VoterNode.format(fourth, Formation.derived());
+        VoterNode.format(fourth, InitialVoterSpec.derived());
         start(4);
         create("first");
         awaitHighestLevel();
@@ -202,7 +202,7 @@ class ChangingVotersTest {
     void shouldGiveANodeThatLostItsDiskAnotherVoteAndSurviveTheNextLoss() throws Exception {
         stop(2);
         wipe(config(2));
-        VoterNode.format(config(2), Formation.derived());
+        VoterNode.format(config(2), InitialVoterSpec.derived());
         start(2);
         awaitVoters(1, 3);
 

@@ -84,7 +84,7 @@ class QuorumStepTest {
     private void formAll() throws Exception {
         List<CompletableFuture<Void>> starts = new ArrayList<>();
         for (NodeConfig config : configs) {
-            VoterNode.format(config, Formation.derived());
+            VoterNode.format(config, InitialVoterSpec.derived());
             starts.add(start(config));
         }
         for (CompletableFuture<Void> start : starts) {
@@ -132,7 +132,7 @@ class QuorumStepTest {
         wipe(configs.get(1));
 
         // when it comes back as if nothing had been
-        VoterNode.format(configs.get(1), Formation.derived());
+        VoterNode.format(configs.get(1), InitialVoterSpec.derived());
         get(start(configs.get(1)));
 
         // then the others remember, and its vote is gone for good
@@ -142,7 +142,7 @@ class QuorumStepTest {
         assertThat(back.health.warnings())
                 .singleElement()
                 .satisfies(warning -> assertThat(warning.message()).contains("varve quorum replace 2"));
-        NodeFormat.format(configs.get(1), java.util.Optional.of(clusterId), Formation.derived(), true);
+        NodeFormat.format(configs.get(1), java.util.Optional.of(clusterId), InitialVoterSpec.derived(), true);
         assertThat(NodeFormat.votes(configs.get(1))).isFalse();
     }
 
@@ -152,7 +152,7 @@ class QuorumStepTest {
         nodes.parallelStream().forEach(VoterNode::close);
         nodes.clear();
         wipe(configs.get(1));
-        VoterNode.format(configs.get(1), Formation.derived());
+        VoterNode.format(configs.get(1), InitialVoterSpec.derived());
 
         var unused = start(configs.get(2));
 
@@ -162,7 +162,7 @@ class QuorumStepTest {
 
     @Test
     void shouldSayWhomTheFirstStartWaitsForAndStopWhenTold() throws Exception {
-        VoterNode.format(configs.get(0), Formation.derived());
+        VoterNode.format(configs.get(0), InitialVoterSpec.derived());
         var started = start(configs.get(0));
 
         await().atMost(LIMIT).until(() -> !nodes.get(0).health.problems().isEmpty());
@@ -180,8 +180,8 @@ class QuorumStepTest {
         for (int id = 1; id <= 3; id++) {
             others.add(new VoterId(id, Uuids.random()));
         }
-        VoterNode.format(configs.get(0), Formation.derived());
-        VoterNode.format(configs.get(1), Formation.given(others));
+        VoterNode.format(configs.get(0), InitialVoterSpec.derived());
+        VoterNode.format(configs.get(1), InitialVoterSpec.given(others));
 
         var first = start(configs.get(0));
         var second = start(configs.get(1));

@@ -52,14 +52,14 @@ final class TestNode implements AutoCloseable {
     /** Formats the directory unless it is, and starts. */
     static TestNode start(Path directory, String... settings) throws Exception {
         NodeConfig config = config(directory, settings);
-        NodeFormat.format(config, Optional.empty(), Formation.derived(), true);
+        NodeFormat.format(config, Optional.empty(), InitialVoterSpec.derived(), true);
         return start(config);
     }
 
     /** The same with its logs on this file system. */
     static TestNode start(Path directory, FileStore files) throws Exception {
         NodeConfig config = config(directory);
-        NodeFormat.format(config, Optional.empty(), Formation.derived(), true);
+        NodeFormat.format(config, Optional.empty(), InitialVoterSpec.derived(), true);
         ClusterNode node = ClusterNode.of(config, files);
         node.start();
         return new TestNode(node);
@@ -74,7 +74,7 @@ final class TestNode implements AutoCloseable {
     /** Formats and starts voters, none of which starts without the others; the first that fails says why. */
     static List<TestNode> startAll(List<NodeConfig> configs) throws Exception {
         for (NodeConfig config : configs) {
-            VoterNode.format(config, Formation.derived());
+            VoterNode.format(config, InitialVoterSpec.derived());
         }
         return startFormatted(configs);
     }
@@ -106,7 +106,7 @@ final class TestNode implements AutoCloseable {
     }
 
     static UUID format(NodeConfig config) throws StartFailure {
-        return NodeFormat.format(config, Optional.empty(), Formation.derived(), false)
+        return NodeFormat.format(config, Optional.empty(), InitialVoterSpec.derived(), false)
                 .clusterId();
     }
 

@@ -119,7 +119,7 @@ final class VoterNode implements AutoCloseable {
         }
     }
 
-    static void format(NodeConfig config, Formation formation) throws StartFailure {
+    static void format(NodeConfig config, InitialVoterSpec formation) throws StartFailure {
         NodeFormat.format(config, Optional.of(Uuids.fromText(config.cluster().clusterId())), formation, false);
     }
 }

@@ -115,7 +115,7 @@ class VotersTlsTest {
         List<NodeConfig> configs = VoterNode.configs(directory, UUID.randomUUID(), modes.size());
         for (int i = 0; i < modes.size(); i++) {
             NodeConfig config = with(configs.get(i), modes.get(i));
-            VoterNode.format(config, Formation.derived());
+            VoterNode.format(config, InitialVoterSpec.derived());
             certify(config, authority);
             nodes.add(new VoterNode(config));
         }

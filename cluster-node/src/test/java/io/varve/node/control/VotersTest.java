@@ -32,7 +32,7 @@ import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.ReplicaReport;
 import io.varve.metadata.runtime.ControllerLoop;
-import io.varve.metadata.runtime.NodeReach;
+import io.varve.metadata.runtime.NodeProbe;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.HostPort;
 import io.varve.node.peer.InTheClear;
@@ -248,7 +248,7 @@ class VotersTest {
                 new BrokerImage.Liveness(false, false, 1),
                 List.of())));
         var settings = ControllerSettings.ofSession(Duration.ofSeconds(24));
-        NodeReach silent = new NodeReach() {
+        NodeProbe silent = new NodeProbe() {
             @Override
             public CompletableFuture<DialResult> dial(BrokerRef broker) {
                 return new CompletableFuture<DialResult>()
@@ -258,7 +258,7 @@ class VotersTest {
 
             @Override
             public CompletableFuture<ReplicaAnswer> report(BrokerRef broker, ReplicaId replica) {
-                return NodeReach.NONE.report(broker, replica);
+                return NodeProbe.NONE.report(broker, replica);
             }
         };
         listener.add(controller);
@@ -314,7 +314,7 @@ class VotersTest {
                 2,
                 new UUID(0, 2),
                 ControllerSettings.DEFAULT,
-                NodeReach.NONE,
+                NodeProbe.NONE,
                 TaskWatch.NONE);
     }
 

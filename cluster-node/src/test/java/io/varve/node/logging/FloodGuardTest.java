@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class FloodGuardTest {
-    private static final String OURS = "io.varve.node.partition.Departures";
+    private static final String OURS = "io.varve.node.partition.ReplicaDeletions";
     private static final String RATIS = "org.apache.ratis.server.impl.LeaderElection";
 
     private final LoggerContext context = new LoggerContext();

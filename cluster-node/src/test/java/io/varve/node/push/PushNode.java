@@ -78,7 +78,7 @@ final class PushNode implements NodeFacts, AutoCloseable {
             GrpcPeers transport = new GrpcPeers(loops, network::address, settings, InTheClear.TLS);
             push = new ReplicaPush(
                     self,
-                    new PushWorld(partitionLoops, partitions::get, wanted()),
+                    new PushDependencies(partitionLoops, partitions::get, wanted()),
                     settings,
                     new InSyncRequests(id, metadata::alter),
                     transport);
@@ -97,8 +97,8 @@ final class PushNode implements NodeFacts, AutoCloseable {
         metadata.join(this);
     }
 
-    private PushWorld.Metadata wanted() {
-        return new PushWorld.Metadata() {
+    private PushDependencies.Metadata wanted() {
+        return new PushDependencies.Metadata() {
             @Override
             public long appliedIndex() {
                 return appliedIndex;

@@ -32,7 +32,7 @@ final class MemberSession {
     /** Of the client, not answered yet; the first one is under way. */
     final Deque<HeartbeatRequest> asked = new ArrayDeque<>();
 
-    private final HandedOut handedOut = new HandedOut();
+    private final SentAssignments handedOut = new SentAssignments();
     int epoch;
     long heardMillis;
     boolean underWay;

@@ -3,9 +3,9 @@ package io.varve.it.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.metadata.access.AccessRule;
-import io.varve.metadata.access.AccessRules;
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.AclEntry;
+import io.varve.metadata.access.AclIndex;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
@@ -63,7 +63,7 @@ class KafkasAuthorizerTest {
                 kafka.configure(Map.of());
                 kafka.withPluginMetrics(new PluginMetricsImpl(metrics, Map.of()));
                 kafka.completeInitialLoad();
-                AccessRules ours = new AccessRules(sameRules(random, kafka));
+                AclIndex ours = new AclIndex(sameRules(random, kafka));
                 for (int i = 0; i < 50; i++) {
                     String user = one(random, USERS);
                     String host = one(random, HOSTS);
@@ -87,7 +87,7 @@ class KafkasAuthorizerTest {
                             false);
                     boolean expected = kafka.authorize(context, List.of(action)).get(0) == AuthorizationResult.ALLOWED;
                     assertThat(ours.decide(
-                                            new Asker(Asker.USER + user, host),
+                                            new ClientPrincipal(ClientPrincipal.USER + user, host),
                                             Operation.valueOf("OPERATION_" + operation),
                                             Resource.valueOf("RESOURCE_" + kind),
                                             name)
@@ -107,8 +107,8 @@ class KafkasAuthorizerTest {
             boolean isPrefix = random.nextInt(3) == 0;
             String kind = any(random, KINDS);
             String operation = any(random, OPERATIONS);
-            var rule = new AccessRule(
-                    Asker.USER + any(random, USERS),
+            var rule = new AclEntry(
+                    ClientPrincipal.USER + any(random, USERS),
                     any(random, HOSTS),
                     Resource.valueOf("RESOURCE_" + kind),
                     isPrefix ? one(random, NAMES) : any(random, NAMES),

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.kafka.wire.Ids;
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.util.List;
@@ -55,11 +55,11 @@ class ItemAuthorizationTest {
         try (Admin root = listener.admin()) {
             var created = root.createAcls(List.of(
                     invalid,
-                    all(ResourceType.TOPIC, "__team", Asker.ANONYMOUS),
-                    all(ResourceType.GROUP, "team", Asker.ANONYMOUS)));
+                    all(ResourceType.TOPIC, "__team", ClientPrincipal.ANONYMOUS),
+                    all(ResourceType.GROUP, "team", ClientPrincipal.ANONYMOUS)));
             assertOnlyOneFails(created.values(), invalid, InvalidRequestException.class);
         }
-        String anonymous = Asker.ANONYMOUS.substring(Asker.USER.length());
+        String anonymous = ClientPrincipal.ANONYMOUS.substring(ClientPrincipal.USER.length());
         listener.node
                 .topics("orders", "payments")
                 .security

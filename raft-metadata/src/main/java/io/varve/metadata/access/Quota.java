@@ -7,7 +7,7 @@ public record Quota(long produce, long consume) {
     public static final Quota NONE = new Quota(0, 0);
 
     /** Whose quota counts for each who has none of their own. */
-    public static final String EVERYBODY = Asker.USER + AccessRule.ANY;
+    public static final String EVERYBODY = ClientPrincipal.USER + AclEntry.ANY;
 
     Quota or(Quota other) {
         return new Quota(produce > 0 ? produce : other.produce, consume > 0 ? consume : other.consume);

@@ -17,14 +17,14 @@ import org.pcollections.TreePSet;
  */
 public record SecurityImage(
         AccessMode mode,
-        Hidden secret,
+        SecretBytes secret,
         PSortedMap<String, UserImage> users,
-        PSortedSet<AccessRule> rules,
+        PSortedSet<AclEntry> rules,
         PSortedMap<String, Quota> quotas,
         PSortedSet<String> revoked) {
 
     public static final SecurityImage EMPTY = new SecurityImage(
-            AccessMode.OFF, Hidden.NONE, TreePMap.empty(), TreePSet.empty(), TreePMap.empty(), TreePSet.empty());
+            AccessMode.OFF, SecretBytes.NONE, TreePMap.empty(), TreePSet.empty(), TreePMap.empty(), TreePSet.empty());
 
     public Optional<UserImage> user(String name) {
         return Optional.ofNullable(users.get(name));
@@ -32,10 +32,10 @@ public record SecurityImage(
 
     /** Of those for whom rules do not count: whoever reads a node's disk anyway, and users who were made so. */
     public boolean isSuper(String principal) {
-        return principal.equals(Asker.OWNER)
-                || principal.equals(Asker.CLUSTER)
-                || (principal.startsWith(Asker.USER)
-                        && user(principal.substring(Asker.USER.length()))
+        return principal.equals(ClientPrincipal.OWNER)
+                || principal.equals(ClientPrincipal.CLUSTER)
+                || (principal.startsWith(ClientPrincipal.USER)
+                        && user(principal.substring(ClientPrincipal.USER.length()))
                                 .filter(UserImage::isSuper)
                                 .isPresent());
     }
@@ -52,7 +52,7 @@ public record SecurityImage(
                 : quotas.getOrDefault(principal, Quota.NONE).or(quotas.getOrDefault(Quota.EVERYBODY, Quota.NONE));
     }
 
-    public SecurityImage with(AccessMode nextMode, Hidden nextSecret) {
+    public SecurityImage with(AccessMode nextMode, SecretBytes nextSecret) {
         return new SecurityImage(nextMode, nextSecret, users, rules, quotas, revoked);
     }
 
@@ -73,11 +73,11 @@ public record SecurityImage(
         return new SecurityImage(mode, secret, users.minus(name), rules, quotas, revoked);
     }
 
-    public SecurityImage plus(AccessRule rule) {
+    public SecurityImage plus(AclEntry rule) {
         return new SecurityImage(mode, secret, users, rules.plus(rule), quotas, revoked);
     }
 
-    public SecurityImage minus(AccessRule rule) {
+    public SecurityImage minus(AclEntry rule) {
         return new SecurityImage(mode, secret, users, rules.minus(rule), quotas, revoked);
     }
 }

@@ -2,4 +2,4 @@
 package io.varve.metadata.access;
 
 /** What a password is checked against, and cannot be computed from. *Immutable.* */
-public record Verifier(ScramMechanism mechanism, Hidden salt, int iterations, Hidden storedKey, Hidden serverKey) {}
+public record Verifier(ScramMechanism mechanism, SecretBytes salt, int iterations, SecretBytes storedKey, SecretBytes serverKey) {}

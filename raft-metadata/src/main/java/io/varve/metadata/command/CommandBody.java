@@ -2,8 +2,8 @@
 package io.varve.metadata.command;
 
 import io.varve.metadata.access.AccessMode;
-import io.varve.metadata.access.AccessRule;
-import io.varve.metadata.access.Hidden;
+import io.varve.metadata.access.AclEntry;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.Verifier;
 import io.varve.metadata.image.BrokerImage;
@@ -277,7 +277,7 @@ public sealed interface CommandBody {
      * @param secret drawn at random; that of the first such command is kept
      * @param onlyFirst whether to change nothing if a mode was set before
      */
-    record SetAccessMode(AccessMode mode, Hidden secret, boolean onlyFirst) implements OfSecurity {}
+    record SetAccessMode(AccessMode mode, SecretBytes secret, boolean onlyFirst) implements OfSecurity {}
 
     /**
      * A user is new, or changes. What is not given stays as it is.
@@ -305,7 +305,7 @@ public sealed interface CommandBody {
     record DeleteUser(String name, boolean keepRules) implements OfSecurity {}
 
     /** Rules that come and go, all or none of them. */
-    record ChangeRules(List<AccessRule> added, List<AccessRule> removed) implements OfSecurity {
+    record ChangeRules(List<AclEntry> added, List<AclEntry> removed) implements OfSecurity {
         public ChangeRules {
             added = List.copyOf(added);
             removed = List.copyOf(removed);

@@ -35,7 +35,7 @@ final class BalancedRecovery {
     private static final long PATIENCE_NANOS = 10_000_000_000L;
 
     private final BrokerPort port;
-    private final Map<BrokerRef, QuestionLine> lines = new LinkedHashMap<>();
+    private final Map<BrokerRef, ReplicaQueryQueue> lines = new LinkedHashMap<>();
     private final Map<ReplicaId, Case> cases = new TreeMap<>();
     // What the last scan saw: nothing can have changed while these are the same.
     private @Nullable TopicsImage scannedTopics;
@@ -199,7 +199,7 @@ final class BalancedRecovery {
     private boolean ask(BrokerRef ref, ReplicaId id, Case one, long nowNanos) {
         var asked = one.asked.get(ref);
         if (asked == null || nowNanos - asked.lastNanos() >= ASK_AGAIN_NANOS) {
-            if (!lines.computeIfAbsent(ref, b -> new QuestionLine()).begin(id, nowNanos)) {
+            if (!lines.computeIfAbsent(ref, b -> new ReplicaQueryQueue()).begin(id, nowNanos)) {
                 return true; // its turn comes
             }
             asked = new Asked(asked == null ? nowNanos : asked.firstNanos(), nowNanos);

@@ -67,9 +67,9 @@ public final class ControllerCore {
     private final UUID incarnation;
     private final CommandPort port;
     private final Supplier<MetadataImage> image;
-    private final Contacts contacts = new Contacts();
-    private final LivenessRules liveness;
-    private final Dialling dialling;
+    private final LastHeartbeats contacts = new LastHeartbeats();
+    private final FencingPolicy liveness;
+    private final FailureProbe dialling;
     private final ShutdownWatch shutdown = new ShutdownWatch();
     private final BalancedRecovery recovery;
     private final LeaderBalance balance;
@@ -109,8 +109,8 @@ public final class ControllerCore {
         this.incarnation = incarnation;
         this.port = port;
         this.image = image;
-        this.liveness = new LivenessRules(contacts, settings.session());
-        this.dialling = new Dialling(brokers, settings);
+        this.liveness = new FencingPolicy(contacts, settings.session());
+        this.dialling = new FailureProbe(brokers, settings);
         this.recovery = new BalancedRecovery(brokers);
         this.balance = new LeaderBalance(settings.session().toNanos());
         this.compareNanos = settings.compareInterval().toNanos();
@@ -194,7 +194,7 @@ public final class ControllerCore {
         begunIndex = now.index();
         nextCompareNanos = nowNanos + compareNanos;
         // Heartbeats that broke off before nobody has told us about.
-        LivenessRules.unfenced(now).forEach(broker -> dialling.suspect(broker, nowNanos));
+        FencingPolicy.unfenced(now).forEach(broker -> dialling.suspect(broker, nowNanos));
     }
 
     private void renounce() {
@@ -324,7 +324,7 @@ public final class ControllerCore {
      */
     public void onHeartbeatStreamBroken(BrokerRef broker, long nowNanos) {
         dialling.closed(broker, nowNanos);
-        if (activeTerm != NONE && Dialling.isLive(image.get(), broker)) {
+        if (activeTerm != NONE && FailureProbe.isLive(image.get(), broker)) {
             begin(nowNanos);
             dialling.suspect(broker, nowNanos);
         }

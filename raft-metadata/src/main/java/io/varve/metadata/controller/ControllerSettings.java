@@ -27,6 +27,6 @@ public record ControllerSettings(Duration session, Duration compareInterval) {
 
     /** How often {@link ControllerCore#tick} wants to be called. */
     public Duration tick() {
-        return session.dividedBy(LivenessRules.PASSES_PER_SESSION);
+        return session.dividedBy(FencingPolicy.PASSES_PER_SESSION);
     }
 }

@@ -2,8 +2,8 @@
 package io.varve.metadata.image;
 
 import io.varve.metadata.access.AccessMode;
-import io.varve.metadata.access.AccessRule;
-import io.varve.metadata.access.Hidden;
+import io.varve.metadata.access.AclEntry;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.UserImage;
@@ -90,7 +90,7 @@ public sealed interface MetadataRecord {
     }
 
     /** Replaces the mode before. */
-    record AccessModeRecord(AccessMode mode, Hidden secret) implements OfSecurity {
+    record AccessModeRecord(AccessMode mode, SecretBytes secret) implements OfSecurity {
         @Override
         public SecurityImage in(SecurityImage image) {
             return image.with(mode, secret);
@@ -114,7 +114,7 @@ public sealed interface MetadataRecord {
     }
 
     /** A rule is there. */
-    record RuleRecord(AccessRule rule) implements OfSecurity {
+    record RuleRecord(AclEntry rule) implements OfSecurity {
         @Override
         public SecurityImage in(SecurityImage image) {
             return image.plus(rule);
@@ -122,7 +122,7 @@ public sealed interface MetadataRecord {
     }
 
     /** A rule is gone. */
-    record RuleRemovedRecord(AccessRule rule) implements OfSecurity {
+    record RuleRemovedRecord(AclEntry rule) implements OfSecurity {
         @Override
         public SecurityImage in(SecurityImage image) {
             return image.minus(rule);

@@ -3,8 +3,8 @@ package io.varve.metadata.image;
 
 import com.google.protobuf.ByteString;
 import io.varve.metadata.access.AccessMode;
-import io.varve.metadata.access.AccessRule;
-import io.varve.metadata.access.Hidden;
+import io.varve.metadata.access.AclEntry;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.UserImage;
@@ -135,7 +135,7 @@ public final class SecurityCodec {
         };
     }
 
-    public static io.varve.proto.metadata.v1.AccessRule rule(AccessRule r) {
+    public static io.varve.proto.metadata.v1.AccessRule rule(AclEntry r) {
         return io.varve.proto.metadata.v1.AccessRule.newBuilder()
                 .setPrincipal(r.principal())
                 .setHost(r.host())
@@ -147,8 +147,8 @@ public final class SecurityCodec {
                 .build();
     }
 
-    public static AccessRule rule(io.varve.proto.metadata.v1.AccessRule r) {
-        return new AccessRule(
+    public static AclEntry rule(io.varve.proto.metadata.v1.AccessRule r) {
+        return new AclEntry(
                 r.getPrincipal(),
                 r.getHost(),
                 r.getResource(),
@@ -158,11 +158,11 @@ public final class SecurityCodec {
                 r.getAllows());
     }
 
-    public static ByteString bytes(Hidden hidden) {
+    public static ByteString bytes(SecretBytes hidden) {
         return ByteString.copyFrom(hidden.bytes());
     }
 
-    public static Hidden hidden(ByteString bytes) {
-        return Hidden.of(bytes.toByteArray());
+    public static SecretBytes hidden(ByteString bytes) {
+        return SecretBytes.of(bytes.toByteArray());
     }
 }

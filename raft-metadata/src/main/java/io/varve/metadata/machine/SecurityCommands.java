@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.machine;
 
-import io.varve.metadata.access.AccessRule;
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.AclEntry;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.UserImage;
@@ -202,10 +202,10 @@ public final class SecurityCommands {
         draft.emit(new UserRemovedRecord(c.name()));
         if (!c.keepRules()) {
             security.rules().stream()
-                    .filter(rule -> rule.principal().equals(Asker.USER + c.name()))
+                    .filter(rule -> rule.principal().equals(ClientPrincipal.USER + c.name()))
                     .forEach(rule -> draft.emit(new RuleRemovedRecord(rule)));
-            if (security.quotas().containsKey(Asker.USER + c.name())) {
-                draft.emit(new QuotaRecord(Asker.USER + c.name(), Quota.NONE));
+            if (security.quotas().containsKey(ClientPrincipal.USER + c.name())) {
+                draft.emit(new QuotaRecord(ClientPrincipal.USER + c.name(), Quota.NONE));
             }
         }
         return new Done();
@@ -238,9 +238,9 @@ public final class SecurityCommands {
                 && name.equals(name.strip())
                 && name.length() <= LONGEST_NAME
                 && name.codePoints().noneMatch(Character::isISOControl)
-                && !name.equals(AccessRule.ANY)
-                && !Asker.ANONYMOUS.equals(Asker.USER + name)
-                && !Asker.OWNER.equals(Asker.USER + name);
+                && !name.equals(AclEntry.ANY)
+                && !ClientPrincipal.ANONYMOUS.equals(ClientPrincipal.USER + name)
+                && !ClientPrincipal.OWNER.equals(ClientPrincipal.USER + name);
         return isLegal
                 ? Optional.empty()
                 : bad(
@@ -273,9 +273,9 @@ public final class SecurityCommands {
     }
 
     private static boolean isPrincipal(String text) {
-        return text.startsWith(Asker.USER)
-                && text.length() > Asker.USER.length()
-                && text.length() <= Asker.USER.length() + LONGEST_NAME;
+        return text.startsWith(ClientPrincipal.USER)
+                && text.length() > ClientPrincipal.USER.length()
+                && text.length() <= ClientPrincipal.USER.length() + LONGEST_NAME;
     }
 
     /** SCRAM as Kafka's clients speak it carries nothing but ASCII, and Basic ends a name at its colon. */
@@ -289,7 +289,7 @@ public final class SecurityCommands {
     }
 
     /** Why there can be no such ACL (S2); empty if there can. */
-    public static Optional<MetadataError> problem(AccessRule rule) {
+    public static Optional<MetadataError> problem(AclEntry rule) {
         if (!isPrincipal(rule.principal()) || !HOST.matcher(rule.host()).matches()) {
             return bad(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
@@ -307,7 +307,7 @@ public final class SecurityCommands {
                     "the ACL for \"" + rule.name() + "\" lacks a resource type, an operation or a valid resource name",
                     "give all three, with a name of 1 to " + LONGEST_NAME + " characters");
         }
-        if (rule.isPrefix() && rule.name().equals(AccessRule.ANY)) {
+        if (rule.isPrefix() && rule.name().equals(AclEntry.ANY)) {
             return bad(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
                     "a prefixed ACL with the prefix * matches nothing",

@@ -36,7 +36,7 @@ final class DurableVotes implements ServerInterceptor {
                 parameters,
                 (builder, types) -> builder.intercept(new DurableVotes(names))
                         .intercept(other)
-                        .intercept(new Addressee(voter))
+                        .intercept(new RecipientCheck(voter))
                         .intercept(new VotersOnly()));
         return parameters;
     }

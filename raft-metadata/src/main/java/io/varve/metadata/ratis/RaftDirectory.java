@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.ratis;
 
-import io.varve.metadata.VoterLife;
+import io.varve.metadata.VoterIncarnation;
 import io.varve.metadata.VoterSet;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.ratis.RaftStartException.Kind;
@@ -31,7 +31,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * lock                held while a process uses it, its pid inside
  * everStarted         written once the first configuration was committed here
  * noted               written once enough of the other voters had noted this disk
- * life                which life of this directory is the last ({@link VoterLife}), the last that the others admitted, and
+ * life                which life of this directory is the last ({@link VoterIncarnation}), the last that the others admitted, and
  *                     the one that they know if this is an older copy
  * voters              who votes, as far as this voter has applied it, and where they are
  * standings           which disk each of the other voters had when it was first heard of, and its last life
@@ -56,7 +56,7 @@ public final class RaftDirectory implements Closeable {
     private final Path directory;
     private final RaftIdentity identity;
     private final RaftFormat format;
-    private final Standings standings;
+    private final KnownIncarnations standings;
     private final FileChannel lock;
     private volatile VoterSet voters; // volatile: written under the lock, read by every thread
 
@@ -70,7 +70,7 @@ public final class RaftDirectory implements Closeable {
         OLDER_COPY
     }
 
-    private RaftDirectory(Path directory, RaftFormat format, VoterSet voters, Standings standings, FileChannel lock) {
+    private RaftDirectory(Path directory, RaftFormat format, VoterSet voters, KnownIncarnations standings, FileChannel lock) {
         this.voters = voters;
         this.directory = directory;
         this.identity = format.identity();
@@ -166,7 +166,7 @@ public final class RaftDirectory implements Closeable {
 
     /** Opens a directory without any check, for a caller that holds its lock. */
     static RaftDirectory underLock(Path directory, RaftFormat format, FileChannel lock) throws IOException {
-        return new RaftDirectory(directory, format, VoterFile.read(directory), Standings.open(directory), lock);
+        return new RaftDirectory(directory, format, VoterFile.read(directory), KnownIncarnations.open(directory), lock);
     }
 
     private static void checkGroups(Path directory, RaftIdentity identity) throws IOException {
@@ -244,7 +244,7 @@ public final class RaftDirectory implements Closeable {
      * Thread-safe.
      *
      * @param lastLife what its directory knew of itself before the life that begins
-     * @param life {@link VoterLife#NONE} if the voter does not count them
+     * @param life {@link VoterIncarnation#NONE} if the voter does not count them
      */
     public Note note(VoterId voter, UUID diskId, long lastLife, long life) throws IOException {
         return standings.note(voter, diskId, lastLife, life);
@@ -257,14 +257,14 @@ public final class RaftDirectory implements Closeable {
 
     /**
      * How many of the others must have noted this voter's disk and life before it starts. For the first start that is
-     * what {@link Standings} says; later, as many as it takes with itself to decide anything: without these it could not
+     * what {@link KnownIncarnations} says; later, as many as it takes with itself to decide anything: without these it could not
      * do more than wait.
      */
     public int notesNeeded() {
         int all = voters.isKnown() ? voters.voters().size() : format.voters().size();
         // One that joins is new to everybody, and counts from then on.
         boolean joins = voters.isKnown() && !voters.contains(voterName());
-        return format.joinedAs().isPresent() || wasNoted() ? (joins ? all + 1 : all) / 2 : Standings.needed(all);
+        return format.joinedAs().isPresent() || wasNoted() ? (joins ? all + 1 : all) / 2 : KnownIncarnations.needed(all);
     }
 
     private boolean wasNoted() {
@@ -278,9 +278,9 @@ public final class RaftDirectory implements Closeable {
         }
     }
 
-    /** The last life of this directory; {@link VoterLife#NONE} if it did not count them yet. */
+    /** The last life of this directory; {@link VoterIncarnation#NONE} if it did not count them yet. */
     public long life() throws IOException {
-        return lifeOr(LIFE, VoterLife.NONE);
+        return lifeOr(LIFE, VoterIncarnation.NONE);
     }
 
     /** The last one with which this voter took part. */
@@ -288,9 +288,9 @@ public final class RaftDirectory implements Closeable {
         return lifeOr(ADMITTED, life());
     }
 
-    /** The last one that another voter knows; {@link VoterLife#NONE} if that is not known to be later than these. */
+    /** The last one that another voter knows; {@link VoterIncarnation#NONE} if that is not known to be later than these. */
     public long laterLife() throws IOException {
-        return lifeOr(LATER, VoterLife.NONE);
+        return lifeOr(LATER, VoterIncarnation.NONE);
     }
 
     /**
@@ -326,7 +326,7 @@ public final class RaftDirectory implements Closeable {
         if (last != admittedLife()) {
             return last;
         }
-        long next = VoterLife.after(last, ThreadLocalRandom.current().nextInt());
+        long next = VoterIncarnation.after(last, ThreadLocalRandom.current().nextInt());
         RaftFiles.write(directory, LIFE, Map.of(LIFE, Long.toString(next), ADMITTED, Long.toString(last)));
         return next;
     }

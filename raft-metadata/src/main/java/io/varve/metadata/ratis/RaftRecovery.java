@@ -166,7 +166,7 @@ public final class RaftRecovery implements Closeable {
             }
             move(newGroup, group);
         }
-        for (String name : List.of(Standings.NAME, RaftRebuild.UNFINISHED)) {
+        for (String name : List.of(KnownIncarnations.NAME, RaftRebuild.UNFINISHED)) {
             Files.deleteIfExists(directory.resolve(name));
         }
         try (var files = Files.list(committed)) {

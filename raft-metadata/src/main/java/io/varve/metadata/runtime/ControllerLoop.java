@@ -44,7 +44,7 @@ public final class ControllerLoop implements AutoCloseable {
 
     private final MetadataQuorum quorum;
     private final int nodeId;
-    private final NodeReach nodes;
+    private final NodeProbe nodes;
     private final ControllerCore core; // confined to the loop
     private final Loop loop;
     // A loss of leadership counts at once, whatever the loop still believes: this node is the active controller while
@@ -59,7 +59,7 @@ public final class ControllerLoop implements AutoCloseable {
             int nodeId,
             UUID incarnation,
             ControllerSettings settings,
-            NodeReach nodes,
+            NodeProbe nodes,
             TaskWatch watch) {
         this.quorum = quorum;
         this.nodeId = nodeId;
@@ -79,7 +79,7 @@ public final class ControllerLoop implements AutoCloseable {
             int nodeId,
             UUID incarnation,
             ControllerSettings settings,
-            NodeReach nodes,
+            NodeProbe nodes,
             TaskWatch watch) {
         var started = new ControllerLoop(loops, quorum, nodeId, incarnation, settings, nodes, watch);
         quorum.addListener(started.new Leadership());

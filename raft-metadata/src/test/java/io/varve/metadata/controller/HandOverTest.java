@@ -280,7 +280,7 @@ class HandOverTest extends ControllerOverLog {
         for (int round = 0; round < 2_000 && !questions.isEmpty(); round++) {
             var underWay = new TreeMap<Integer, Integer>();
             questions.forEach(q -> underWay.merge(q.broker().nodeId(), 1, Integer::sum));
-            assertThat(underWay.values()).allMatch(n -> n <= QuestionLine.UNDER_WAY);
+            assertThat(underWay.values()).allMatch(n -> n <= ReplicaQueryQueue.UNDER_WAY);
             var q = questions.remove();
             answered[0]++;
             core.onReplicaReport(q.broker(), q.replica(), new ReplicaAnswer.Report(new ReplicaReport(1, 10, 10)), now);

@@ -4,9 +4,9 @@ package io.varve.metadata.machine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.access.AccessMode;
-import io.varve.metadata.access.AccessRule;
-import io.varve.metadata.access.Asker;
-import io.varve.metadata.access.Hidden;
+import io.varve.metadata.access.AclEntry;
+import io.varve.metadata.access.ClientPrincipal;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.SecurityImage;
@@ -61,27 +61,27 @@ class SecurityCommandsTest {
     private static Verifier verifier(ScramMechanism mechanism, int iterations, int keyLength) {
         return new Verifier(
                 mechanism,
-                Hidden.of(new byte[16]),
+                SecretBytes.of(new byte[16]),
                 iterations,
-                Hidden.of(new byte[keyLength]),
-                Hidden.of(new byte[keyLength]));
+                SecretBytes.of(new byte[keyLength]),
+                SecretBytes.of(new byte[keyLength]));
     }
 
     private static SetUser user(String name, Optional<Boolean> isSuper) {
         return new SetUser(name, isSuper, List.of(verifier(ScramMechanism.SHA_256, 4096, 32)), Set.of(), false, false);
     }
 
-    private static AccessRule rule(String who, String topic) {
-        return new AccessRule(
+    private static AclEntry rule(String who, String topic) {
+        return new AclEntry(
                 "User:" + who, "*", Resource.RESOURCE_TOPIC, topic, false, Operation.OPERATION_READ, true);
     }
 
     @Test
     void shouldLetOnlySuperUsersMakeOthersAndChangeTheMode() { // S1
         assertThat(as("User:alice", user("root", Optional.of(true)))).isEqualTo(REFUSED);
-        assertThat(as(Asker.ANONYMOUS, mode(AccessMode.ENFORCE))).isEqualTo(REFUSED);
+        assertThat(as(ClientPrincipal.ANONYMOUS, mode(AccessMode.ENFORCE))).isEqualTo(REFUSED);
         assertThat(as("", mode(AccessMode.ENFORCE))).isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
-        assertThat(as(Asker.OWNER, user("root", Optional.of(true)))).isEqualTo(DONE);
+        assertThat(as(ClientPrincipal.OWNER, user("root", Optional.of(true)))).isEqualTo(DONE);
         assertThat(as("User:alice", user("root", Optional.empty()))).isEqualTo(REFUSED);
         assertThat(as("User:alice", new DeleteUser("root", false))).isEqualTo(REFUSED);
         assertThat(as("User:alice", user("alice", Optional.empty()))).isEqualTo(DONE);
@@ -94,7 +94,7 @@ class SecurityCommandsTest {
     @Test
     void shouldRefuseWhatCannotBe() { // S2
         for (String name : List.of("", " ", " a", "a\n", "*", "ANONYMOUS", "OWNER", "x".repeat(256))) {
-            assertThat(as(Asker.OWNER, user(name, Optional.empty())))
+            assertThat(as(ClientPrincipal.OWNER, user(name, Optional.empty())))
                     .as(name)
                     .isEqualTo(ErrorReason.ERROR_REASON_UNACCEPTABLE_CREDENTIAL);
         }
@@ -103,14 +103,14 @@ class SecurityCommandsTest {
                 verifier(ScramMechanism.SHA_256, 16385, 32),
                 verifier(ScramMechanism.SHA_256, 4096, 64),
                 verifier(ScramMechanism.SHA_512, 4096, 32))) {
-            assertThat(as(Asker.OWNER, new SetUser("a", Optional.empty(), List.of(bad), Set.of(), false, false)))
+            assertThat(as(ClientPrincipal.OWNER, new SetUser("a", Optional.empty(), List.of(bad), Set.of(), false, false)))
                     .isEqualTo(ErrorReason.ERROR_REASON_UNACCEPTABLE_CREDENTIAL);
         }
         var prefixOfAnything =
-                new AccessRule("User:a", "*", Resource.RESOURCE_TOPIC, "*", true, Operation.OPERATION_READ, true);
-        var nobody = new AccessRule("a", "*", Resource.RESOURCE_TOPIC, "t", false, Operation.OPERATION_READ, true);
-        for (AccessRule bad : List.of(prefixOfAnything, nobody)) {
-            assertThat(as(Asker.OWNER, new ChangeRules(List.of(bad), List.of())))
+                new AclEntry("User:a", "*", Resource.RESOURCE_TOPIC, "*", true, Operation.OPERATION_READ, true);
+        var nobody = new AclEntry("a", "*", Resource.RESOURCE_TOPIC, "t", false, Operation.OPERATION_READ, true);
+        for (AclEntry bad : List.of(prefixOfAnything, nobody)) {
+            assertThat(as(ClientPrincipal.OWNER, new ChangeRules(List.of(bad), List.of())))
                     .isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
         }
         assertThat(security().users()).isEmpty();
@@ -119,42 +119,42 @@ class SecurityCommandsTest {
 
     @Test
     void shouldTakeTheRulesOfAUserAlongAndNeverTurnTheirIndexBack() { // S3
-        as(Asker.OWNER, user("alice", Optional.empty()));
+        as(ClientPrincipal.OWNER, user("alice", Optional.empty()));
         long first = security().user("alice").orElseThrow().index();
-        as(Asker.OWNER, new ChangeRules(List.of(rule("alice", "t"), rule("bob", "t")), List.of()));
-        as(Asker.OWNER, new DeleteUser("alice", false));
+        as(ClientPrincipal.OWNER, new ChangeRules(List.of(rule("alice", "t"), rule("bob", "t")), List.of()));
+        as(ClientPrincipal.OWNER, new DeleteUser("alice", false));
         assertThat(security().rules()).containsExactly(rule("bob", "t"));
-        as(Asker.OWNER, user("alice", Optional.empty()));
+        as(ClientPrincipal.OWNER, user("alice", Optional.empty()));
         assertThat(security().user("alice").orElseThrow().index()).isGreaterThan(first);
-        as(Asker.OWNER, new ChangeRules(List.of(rule("alice", "t")), List.of()));
-        as(Asker.OWNER, new DeleteUser("alice", true));
+        as(ClientPrincipal.OWNER, new ChangeRules(List.of(rule("alice", "t")), List.of()));
+        as(ClientPrincipal.OWNER, new DeleteUser("alice", true));
         assertThat(security().rules()).contains(rule("alice", "t"));
-        assertThat(as(Asker.OWNER, new DeleteUser("alice", true)))
+        assertThat(as(ClientPrincipal.OWNER, new DeleteUser("alice", true)))
                 .isEqualTo(ErrorReason.ERROR_REASON_RESOURCE_NOT_FOUND);
     }
 
     @Test
     void shouldForgetAUserWhoHasNothingLeft() {
-        as(Asker.OWNER, user("alice", Optional.empty()));
+        as(ClientPrincipal.OWNER, user("alice", Optional.empty()));
         as(
-                Asker.OWNER,
+                ClientPrincipal.OWNER,
                 new SetUser("alice", Optional.empty(), List.of(), Set.of(ScramMechanism.SHA_256), false, false));
         assertThat(security().users()).isEmpty();
-        assertThat(as(Asker.OWNER, user("alice", Optional.empty()))).isEqualTo(DONE);
+        assertThat(as(ClientPrincipal.OWNER, user("alice", Optional.empty()))).isEqualTo(DONE);
         var again = new SetUser("alice", Optional.empty(), List.of(), Set.of(), true, false);
-        assertThat(as(Asker.OWNER, again)).isEqualTo(ErrorReason.ERROR_REASON_DUPLICATE_RESOURCE);
+        assertThat(as(ClientPrincipal.OWNER, again)).isEqualTo(ErrorReason.ERROR_REASON_DUPLICATE_RESOURCE);
     }
 
     @Test
     void shouldHaveAtMostSoManyRules() { // S4
-        var most = new ArrayList<AccessRule>();
+        var most = new ArrayList<AclEntry>();
         for (int i = 0; i < SecurityCommands.MOST_RULES; i++) {
             most.add(rule("alice", "t" + i));
         }
-        assertThat(as(Asker.OWNER, new ChangeRules(most, List.of()))).isEqualTo(DONE);
-        assertThat(as(Asker.OWNER, new ChangeRules(List.of(rule("alice", "one more")), List.of())))
+        assertThat(as(ClientPrincipal.OWNER, new ChangeRules(most, List.of()))).isEqualTo(DONE);
+        assertThat(as(ClientPrincipal.OWNER, new ChangeRules(List.of(rule("alice", "one more")), List.of())))
                 .isEqualTo(ErrorReason.ERROR_REASON_POLICY_VIOLATION);
-        assertThat(as(Asker.OWNER, new ChangeRules(List.of(rule("alice", "one more")), List.of(rule("alice", "t1")))))
+        assertThat(as(ClientPrincipal.OWNER, new ChangeRules(List.of(rule("alice", "one more")), List.of(rule("alice", "t1")))))
                 .isEqualTo(DONE);
     }
 
@@ -167,7 +167,7 @@ class SecurityCommandsTest {
 
     @Test
     void shouldShowNoSecretInAnyText() {
-        as(Asker.OWNER, user("alice", Optional.empty()));
+        as(ClientPrincipal.OWNER, user("alice", Optional.empty()));
         assertThat(security().toString()).contains("alice").contains("(hidden)").doesNotContain("[0, 0");
         assertThat(user("alice", Optional.empty()).toString()).doesNotContain("[0, 0");
     }
@@ -182,7 +182,7 @@ class SecurityCommandsTest {
             int refused = 0;
             for (int i = 1; i <= 100; i++) {
                 byte[] command = CommandCodec.encode(new MetadataCommand(
-                        0, Optional.empty(), 0, random.nextInt(4) == 0 ? "User:a" : Asker.OWNER, any(random)));
+                        0, Optional.empty(), 0, random.nextInt(4) == 0 ? "User:a" : ClientPrincipal.OWNER, any(random)));
                 var context = new ApplyContext(i, 1);
                 var applied = machine.apply(image, context, command);
                 refused += applied.result().rejection().isPresent() ? 1 : 0;
@@ -210,33 +210,33 @@ class SecurityCommandsTest {
     }
 
     private static SetAccessMode mode(AccessMode mode) {
-        return new SetAccessMode(mode, Hidden.of(new byte[] {1}), false);
+        return new SetAccessMode(mode, SecretBytes.of(new byte[] {1}), false);
     }
 
     @Test
     void shouldNotTakeBackAnOperatorsModeForThatOfANewCluster() {
-        as(Asker.OWNER, mode(AccessMode.OFF));
-        as(Asker.CLUSTER, new SetAccessMode(AccessMode.ENFORCE, Hidden.of(new byte[] {2}), true));
+        as(ClientPrincipal.OWNER, mode(AccessMode.OFF));
+        as(ClientPrincipal.CLUSTER, new SetAccessMode(AccessMode.ENFORCE, SecretBytes.of(new byte[] {2}), true));
         assertThat(security().mode()).isEqualTo(AccessMode.OFF);
         assertThat(security().secret().bytes()).containsExactly(1);
     }
 
     @Test
     void shouldGiveEachTheQuotaOfEverybodyWhereTheyHaveNone() {
-        as(Asker.OWNER, new SetQuota("User:*", OptionalLong.of(10), OptionalLong.of(20)));
-        as(Asker.OWNER, new SetQuota("User:a", OptionalLong.of(5), OptionalLong.empty()));
+        as(ClientPrincipal.OWNER, new SetQuota("User:*", OptionalLong.of(10), OptionalLong.of(20)));
+        as(ClientPrincipal.OWNER, new SetQuota("User:a", OptionalLong.of(5), OptionalLong.empty()));
         assertThat(security().quota("User:a")).isEqualTo(new Quota(5, 20));
-        as(Asker.OWNER, new SetQuota("User:a", OptionalLong.of(0), OptionalLong.empty()));
+        as(ClientPrincipal.OWNER, new SetQuota("User:a", OptionalLong.of(0), OptionalLong.empty()));
         assertThat(security().quotas()).containsOnlyKeys("User:*");
-        assertThat(as(Asker.OWNER, new SetQuota("User:a", OptionalLong.of(-1), OptionalLong.empty())))
+        assertThat(as(ClientPrincipal.OWNER, new SetQuota("User:a", OptionalLong.of(-1), OptionalLong.empty())))
                 .isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
     }
 
     @Test
     void shouldLetOnlySuperUsersRevoke() { // S1
         assertThat(as("User:a", new RevokeCertificate("ab"))).isEqualTo(REFUSED);
-        assertThat(as(Asker.OWNER, new RevokeCertificate("0AB"))).isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
-        assertThat(as(Asker.OWNER, new RevokeCertificate("ab"))).isEqualTo(DONE);
+        assertThat(as(ClientPrincipal.OWNER, new RevokeCertificate("0AB"))).isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
+        assertThat(as(ClientPrincipal.OWNER, new RevokeCertificate("ab"))).isEqualTo(DONE);
         assertThat(security().revoked()).containsExactly("ab");
     }
 }

@@ -4,7 +4,7 @@ package io.varve.metadata.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.varve.metadata.VoterLife;
+import io.varve.metadata.VoterIncarnation;
 import io.varve.metadata.machine.World;
 import io.varve.metadata.ratis.RaftStartException.Kind;
 import java.io.IOException;
@@ -144,14 +144,14 @@ class RaftDirectoryTest {
         var id = Voter.IDENTITY;
         var self = new VoterId(id.nodeId(), id.directoryId());
         var disk = World.uuid("disk");
-        var other = Standings.open(directory);
+        var other = KnownIncarnations.open(directory);
         RaftDirectory.format(directory, id);
         long copied;
         try (var voter = RaftDirectory.open(directory, id, 0)) {
             copied = voter.beginLife();
             voter.admitLife(copied);
         }
-        long later = VoterLife.after(copied, 7);
+        long later = VoterIncarnation.after(copied, 7);
         assertThat(other.note(self, disk, copied, later)).isEqualTo(RaftDirectory.Note.NOTED);
 
         for (int start = 0; start < 3; start++) {
@@ -175,7 +175,7 @@ class RaftDirectoryTest {
         RaftDirectory.format(directory, Voter.IDENTITY);
         try (var voter = RaftDirectory.open(directory, Voter.IDENTITY, 0)) {
             long begun = voter.beginLife();
-            voter.noteLaterLife(VoterLife.after(begun, 7));
+            voter.noteLaterLife(VoterIncarnation.after(begun, 7));
         }
         try (var voter = RaftDirectory.open(directory, Voter.IDENTITY, 0)) {
             voter.beginLife();

@@ -78,7 +78,7 @@ class ControllerLoopTest {
                 1,
                 World.uuid("process"),
                 ControllerSettings.ofSession(Duration.ofSeconds(1)),
-                NodeReach.NONE,
+                NodeProbe.NONE,
                 TaskWatch.NONE);
         calls = new Controller(controller::execute, quorum::image, UUID::randomUUID);
         await().pollInterval(Duration.ofMillis(5)).until(controller::isActive);

@@ -34,9 +34,9 @@ public final class Leader {
     private final ProducerStates producers;
     private final Followers followers;
     private final Trims trims;
-    private final InSyncChanges inSync;
+    private final IsrChanges inSync;
     private final InFlight uncommitted = new InFlight(); // whatever its acks
-    private final Unanswered unanswered;
+    private final PendingAppends unanswered;
     private ReplicaSettings settings;
     private long highWatermark;
     private boolean isolated;
@@ -60,7 +60,7 @@ public final class Leader {
         this.settings = settings;
         this.highWatermark = highWatermark;
         this.producers = producers;
-        this.unanswered = new Unanswered(parts.partition());
+        this.unanswered = new PendingAppends(parts.partition());
         long start = log.stagedEndOffset(); // P4
         log.assignEpoch(now.leaderEpoch(), start);
         this.acks = new AckTracker(settings.nodeId(), settings.durability(), highWatermark);
@@ -69,7 +69,7 @@ public final class Leader {
         this.followers = new Followers(epoch, parts.peers().links());
         followers.assign(now, nowNanos);
         this.trims = new Trims(epoch, followers);
-        this.inSync = new InSyncChanges(epoch, followers, trims, settings.durability(), now, nowNanos);
+        this.inSync = new IsrChanges(epoch, followers, trims, settings.durability(), now, nowNanos);
         this.isolated = parts.peers().links().isIsolated();
     }
 

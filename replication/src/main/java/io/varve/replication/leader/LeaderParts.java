@@ -24,5 +24,5 @@ public record LeaderParts(
         Consumer<String> damaged) {
 
     /** What outlives every role. */
-    public record Peers(Links links, Relapses relapses) {}
+    public record Peers(Links links, IsrFlapTracker relapses) {}
 }

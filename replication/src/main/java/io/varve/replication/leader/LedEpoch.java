@@ -23,7 +23,7 @@ final class LedEpoch {
     final ReplicaLog log;
     final ReplicaPort port;
     final AckTracker acks;
-    final Relapses relapses;
+    final IsrFlapTracker relapses;
     final LeaderSettings bounds;
     private final LeaderParts parts;
     private NodeRegistry members;

@@ -25,7 +25,7 @@ import java.util.Map;
 public final class PeerInbox {
     private final InboxSettings settings;
     private final InboxPort port;
-    private final Greetings greetings;
+    private final PeerHandshake greetings;
     private final Map<Long, InboundStream> streams = new LinkedHashMap<>(); // oldest first
     private final ParkedOpens parked = new ParkedOpens();
     private final List<InboundStream> talking = new ArrayList<>(); // that have something to say at the end of the turn
@@ -34,7 +34,7 @@ public final class PeerInbox {
     public PeerInbox(NodeIdentity self, InboxSettings settings, InboxPort port) {
         this.settings = settings;
         this.port = port;
-        this.greetings = new Greetings(self);
+        this.greetings = new PeerHandshake(self);
     }
 
     /** This node got a broker epoch. Streams that were greeted under another one are closed. */

@@ -28,7 +28,7 @@ public final class PeerLink {
     private final PeerLinkPort port;
     private final OutboundStream[] streams = new OutboundStream[KINDS.length];
     private final LaneQueue[] queues = new LaneQueue[BULK.length];
-    private final PulseLine pulses;
+    private final LinkHeartbeats pulses;
     private long ownBrokerEpoch = -1;
     private long targetBrokerEpoch = -1;
     private @Nullable UUID peerIncarnation; // of the attempt that is under way, or up
@@ -52,7 +52,7 @@ public final class PeerLink {
         for (PeerStream kind : BULK) {
             queues[kind.ordinal()] = new LaneQueue(settings.limits());
         }
-        pulses = new PulseLine(settings.times());
+        pulses = new LinkHeartbeats(settings.times());
     }
 
     /** This node got a broker epoch, by which it greets from now on. */

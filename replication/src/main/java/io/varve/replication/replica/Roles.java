@@ -11,7 +11,7 @@ import io.varve.replication.leader.Leader;
 import io.varve.replication.leader.LeaderParts;
 import io.varve.replication.leader.LeaderSettings;
 import io.varve.replication.leader.Links;
-import io.varve.replication.leader.Relapses;
+import io.varve.replication.leader.IsrFlapTracker;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.producer.KnownProducers;
@@ -79,7 +79,7 @@ final class Roles {
                 id,
                 log,
                 port,
-                new LeaderParts.Peers(new Links(), new Relapses(leaderSettings.steadiness())),
+                new LeaderParts.Peers(new Links(), new IsrFlapTracker(leaderSettings.steadiness())),
                 leaderSettings,
                 events,
                 this::damageFound);

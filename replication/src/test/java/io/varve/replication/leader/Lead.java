@@ -58,7 +58,7 @@ final class Lead {
                 ID,
                 log,
                 port,
-                new LeaderParts.Peers(new Links(), new Relapses(bounds.steadiness())),
+                new LeaderParts.Peers(new Links(), new IsrFlapTracker(bounds.steadiness())),
                 bounds,
                 Runnable::run,
                 damaged);

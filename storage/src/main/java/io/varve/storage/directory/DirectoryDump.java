@@ -9,7 +9,7 @@ import io.varve.storage.SegmentDump;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
 import io.varve.storage.journal.JournalDump;
-import io.varve.storage.journal.Piece;
+import io.varve.storage.journal.JournaledBatch;
 import io.varve.storage.segment.Checkpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +34,7 @@ public final class DirectoryDump {
 
     private final FileStore files;
     private final Map<LogId, Checkpoint> checkpoints;
-    private final Function<LogId, List<Piece>> journal;
+    private final Function<LogId, List<JournaledBatch>> journal;
 
     /** Receives the batches of one log. */
     @FunctionalInterface
@@ -43,7 +43,7 @@ public final class DirectoryDump {
         void visit(ByteBuffer batch) throws IOException;
     }
 
-    private DirectoryDump(FileStore files, Map<LogId, Checkpoint> checkpoints, Function<LogId, List<Piece>> journal) {
+    private DirectoryDump(FileStore files, Map<LogId, Checkpoint> checkpoints, Function<LogId, List<JournaledBatch>> journal) {
         this.files = files;
         this.checkpoints = checkpoints;
         this.journal = journal;
@@ -94,13 +94,13 @@ public final class DirectoryDump {
 
     /** One pass over a log. Offsets are dense (I9), so every gap is a loss. */
     private final class Walk {
-        private final Deque<Piece> pieces;
+        private final Deque<JournaledBatch> pieces;
         private final Visitor visitor;
         private final List<String> lost = new ArrayList<>();
         private long nextOffset;
         private boolean endsInDamage;
 
-        Walk(List<Piece> pieces, Visitor visitor, long startOffset) {
+        Walk(List<JournaledBatch> pieces, Visitor visitor, long startOffset) {
             this.pieces = new ArrayDeque<>(pieces);
             this.visitor = visitor;
             this.nextOffset = startOffset;
@@ -133,7 +133,7 @@ public final class DirectoryDump {
 
         private void takeFromJournal(long endOffset) throws IOException {
             while (!pieces.isEmpty() && pieces.getFirst().baseOffset() < endOffset) {
-                Piece piece = pieces.removeFirst();
+                JournaledBatch piece = pieces.removeFirst();
                 if (piece.baseOffset() < nextOffset) {
                     continue;
                 }

@@ -136,7 +136,7 @@ public final class Journal {
     }
 
     /** The batches that the journal had of a log when it was opened, in order; empty after {@link #begin}. */
-    public List<Piece> found(LogId id) {
+    public List<JournaledBatch> found(LogId id) {
         JournalScan scan = found;
         return scan == null ? List.of() : scan.of(id);
     }
@@ -397,7 +397,7 @@ public final class Journal {
             return;
         }
         file.freeing(true);
-        Freeing freeing = new Freeing(logs, file.ends(), failure -> freed(file, failure));
+        JournalReclaimer freeing = new JournalReclaimer(logs, file.ends(), failure -> freed(file, failure));
         // through the pool: this thread holds the lock, and a log's task may want it for a cut
         ioPool.execute(Step.FLUSH, freeing::go);
     }

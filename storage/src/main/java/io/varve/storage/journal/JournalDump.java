@@ -14,7 +14,7 @@ public final class JournalDump {
     private JournalDump() {}
 
     /** Returns each log's batches in the order of their offsets. */
-    public static Function<LogId, List<Piece>> read(FileStore files, Path journal, UUID directoryId)
+    public static Function<LogId, List<JournaledBatch>> read(FileStore files, Path journal, UUID directoryId)
             throws IOException {
         JournalScan scan = new JournalScan(files, directoryId);
         if (files.exists(journal)) {

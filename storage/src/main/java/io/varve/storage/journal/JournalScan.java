@@ -49,7 +49,7 @@ final class JournalScan {
     private final FileStore files;
     private final UUID directoryId;
     private final TreeMap<Long, Group> groups = new TreeMap<>();
-    private final Map<LogId, List<Piece>> pieces = new TreeMap<>();
+    private final Map<LogId, List<JournaledBatch>> pieces = new TreeMap<>();
     private boolean damaged;
 
     JournalScan(FileStore files, UUID directoryId) {
@@ -86,7 +86,7 @@ final class JournalScan {
     }
 
     /** Of one log, in the order of their offsets. */
-    List<Piece> of(LogId id) {
+    List<JournaledBatch> of(LogId id) {
         return pieces.getOrDefault(id, List.of());
     }
 
@@ -134,11 +134,11 @@ final class JournalScan {
         long at = group.position() + group.header().capacity();
         for (int i = 0; i < group.count(); i++) {
             GroupFormat.Entry entry = GroupFormat.entry(group.header(), i);
-            List<Piece> all = pieces.computeIfAbsent(entry.log(), id -> new ArrayList<>());
+            List<JournaledBatch> all = pieces.computeIfAbsent(entry.log(), id -> new ArrayList<>());
             if (entry.sizeBytes() == GroupFormat.CUT) {
                 all.removeIf(piece -> piece.baseOffset() >= entry.offset());
             } else {
-                all.add(new Piece(entry.offset(), group.file(), at, entry.sizeBytes(), entry.crc(), proven));
+                all.add(new JournaledBatch(entry.offset(), group.file(), at, entry.sizeBytes(), entry.crc(), proven));
                 at += entry.sizeBytes();
             }
         }

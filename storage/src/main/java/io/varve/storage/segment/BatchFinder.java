@@ -25,11 +25,11 @@ final class BatchFinder {
 
     private final LogState state;
     /** Where readers take what makes no sense to them. */
-    private final Suspicions suspicions;
+    private final DamageVerifier suspicions;
     /** Made by the first reader; most logs have none. Two who are the first at once may make one each: then one of them is not remembered. */
     private volatile @Nullable AtomicReferenceArray<Stop> stops; // volatile: any reader
 
-    BatchFinder(LogState state, Suspicions suspicions) {
+    BatchFinder(LogState state, DamageVerifier suspicions) {
         this.state = state;
         this.suspicions = suspicions;
     }

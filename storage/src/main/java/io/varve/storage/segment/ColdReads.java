@@ -26,7 +26,7 @@ final class ColdReads {
 
     ColdReads(LogState state, LogWriter writer) {
         this.state = state;
-        finder = new BatchFinder(state, new Suspicions(state, writer, this));
+        finder = new BatchFinder(state, new DamageVerifier(state, writer, this));
     }
 
     BatchFinder finder() {

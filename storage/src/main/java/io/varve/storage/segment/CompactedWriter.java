@@ -2,7 +2,7 @@
 package io.varve.storage.segment;
 
 import io.varve.record.BatchHeader;
-import io.varve.record.BatchThinner;
+import io.varve.record.BatchFilter;
 import io.varve.record.BatchTimes;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
@@ -61,7 +61,7 @@ final class CompactedWriter implements AutoCloseable {
     private void writeEmpty() throws IOException {
         if (emptyUntil > emptyFrom) {
             newestTimestamp = Math.max(newestTimestamp, emptyTimestamp);
-            ByteBuffer empty = BatchThinner.empty(emptyFrom, emptyUntil, emptyEpoch, emptyTimestamp);
+            ByteBuffer empty = BatchFilter.empty(emptyFrom, emptyUntil, emptyEpoch, emptyTimestamp);
             emptyUntil = emptyFrom;
             write(empty, 0, empty.limit());
         }

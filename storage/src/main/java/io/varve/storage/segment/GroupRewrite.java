@@ -2,7 +2,7 @@
 package io.varve.storage.segment;
 
 import io.varve.record.BatchHeader;
-import io.varve.record.BatchThinner;
+import io.varve.record.BatchFilter;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.KeyCursor;
 import java.io.IOException;
@@ -90,7 +90,7 @@ final class GroupRewrite implements AutoCloseable {
             return null;
         }
         try {
-            return BatchThinner.thin(batch, at, LogCompaction.MAX_DECOMPRESSED_BYTES, this::keeps);
+            return BatchFilter.thin(batch, at, LogCompaction.MAX_DECOMPRESSED_BYTES, this::keeps);
         } catch (InvalidBatchException unreadable) { // nobody can read its records, so nobody misses the others
             return null;
         }

@@ -7,7 +7,7 @@ import io.varve.record.BatchHeader;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
-import io.varve.storage.journal.Piece;
+import io.varve.storage.journal.JournaledBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class JournalFill {
     private final FileStore files;
-    private final List<Piece> pieces;
+    private final List<JournaledBatch> pieces;
     private final int maxBatchBytes;
     private final boolean chainRebuilt;
     private EpochChain chain;
@@ -34,7 +34,7 @@ final class JournalFill {
      * @param pieces all that the journal has of the log, in order
      * @param chainRebuilt from what the log's own files hold: the journal's batches may be of later epochs
      */
-    JournalFill(FileStore files, List<Piece> pieces, int maxBatchBytes, EpochChain chain, boolean chainRebuilt) {
+    JournalFill(FileStore files, List<JournaledBatch> pieces, int maxBatchBytes, EpochChain chain, boolean chainRebuilt) {
         this.files = files;
         this.pieces = pieces;
         this.maxBatchBytes = maxBatchBytes;
@@ -46,8 +46,8 @@ final class JournalFill {
     boolean fill(StoreFile into, long fromOffset, long fromPosition, IndexBuilder index) throws IOException {
         offset = fromOffset;
         position = fromPosition;
-        List<Piece> missing = new ArrayList<>();
-        for (Piece piece : pieces) {
+        List<JournaledBatch> missing = new ArrayList<>();
+        for (JournaledBatch piece : pieces) {
             if (piece.baseOffset() >= fromOffset) {
                 missing.add(piece);
             }
@@ -55,7 +55,7 @@ final class JournalFill {
         if (missing.isEmpty()) {
             return false;
         }
-        for (Piece piece : missing) {
+        for (JournaledBatch piece : missing) {
             if (piece.baseOffset() != offset) {
                 damage = "the log ends at offset " + offset + ", but the journal continues at offset "
                         + piece.baseOffset();
@@ -69,7 +69,7 @@ final class JournalFill {
     }
 
     /** Returns false at a batch that is not whole. */
-    private boolean copy(Piece piece, StoreFile into, IndexBuilder index) throws IOException {
+    private boolean copy(JournaledBatch piece, StoreFile into, IndexBuilder index) throws IOException {
         ByteBuf memory = UnpooledByteBufAllocator.DEFAULT.directBuffer(Math.max(piece.sizeBytes(), 1));
         try (StoreFile from = files.open(piece.file(), FileStore.Mode.READ)) {
             ByteBuffer batch = memory.nioBuffer(0, piece.sizeBytes());

@@ -7,7 +7,7 @@ import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
-import io.varve.storage.journal.Piece;
+import io.varve.storage.journal.JournaledBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -174,7 +174,7 @@ final class LogRecovery {
                 throw new DamagedLogException(
                         logStart, "the log has no segment, but it was durable up to offset " + durableEnd);
             }
-            for (Piece piece : home.journal().found(id)) { // the name of a segment is durable before its first batch
+            for (JournaledBatch piece : home.journal().found(id)) { // the name of a segment is durable before its first batch
                 if (piece.baseOffset() >= logStart) {
                     throw new DamagedLogException(
                             logStart, "the log has no segment, but the journal has offset " + piece.baseOffset());

@@ -19,7 +19,7 @@ import io.varve.client.errors.TimeoutException;
 import io.varve.client.errors.WakeupException;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.ConsumerSettings;
-import io.varve.client.internal.Defects;
+import io.varve.client.internal.InternalErrors;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.MembershipSettings;
@@ -48,7 +48,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V> {
     private final ClientContext context;
     private final ConsumerSettings settings;
     private final OffsetLookup lookup;
-    private final Confinement confinement = new Confinement();
+    private final SingleThreadGuard confinement = new SingleThreadGuard();
     private final ConsumerCounts counts = new ConsumerCounts();
     private final Subscriptions subscriptions;
     private final RecordDecoder<K, V> decoder;
@@ -395,7 +395,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V> {
             }
             return work.get();
         } catch (LinkageError e) {
-            throw Exceptions.of(Defects.of(e, "the consumer", Outcome.NOT_APPLIED));
+            throw Exceptions.of(InternalErrors.of(e, "the consumer", Outcome.NOT_APPLIED));
         } finally {
             confinement.leave();
         }

@@ -26,7 +26,7 @@ public final class Batch {
 
     /** The attempt that counts; answers of any other one only tell that the connection let go of the bytes. */
     @Nullable
-    Flight flight;
+    SendAttempt flight;
 
     /** Attempts that a connection may still read bytes for. The content is released at 0, never before. */
     int openFlights;

@@ -11,9 +11,9 @@ final class LeaderChanges {
     private final CoreSettings settings;
     private final Outcomes outcomes;
     private final ProducerIdentity identity;
-    private final Alarm alarm;
+    private final NextDeadline alarm;
 
-    LeaderChanges(CoreSettings settings, Outcomes outcomes, ProducerIdentity identity, Alarm alarm) {
+    LeaderChanges(CoreSettings settings, Outcomes outcomes, ProducerIdentity identity, NextDeadline alarm) {
         this.settings = settings;
         this.outcomes = outcomes;
         this.identity = identity;

@@ -38,13 +38,13 @@ final class NodeLink {
     }
 
     /** Attempts that it owes an end for, oldest first; ended ones stay until they are first. Whether they still count is another matter. */
-    private final ArrayDeque<Flight> owed = new ArrayDeque<>();
+    private final ArrayDeque<SendAttempt> owed = new ArrayDeque<>();
 
     NodeLink(int node) {
         this.node = node;
     }
 
-    void owes(Flight flight) {
+    void owes(SendAttempt flight) {
         owed.add(flight);
     }
 
@@ -55,7 +55,7 @@ final class NodeLink {
 
     /** When the oldest attempt that has no end yet was sent; {@link PartitionQueue#NEVER} if there is none. */
     long silentSinceNanos() {
-        Flight oldest = owed.peek();
+        SendAttempt oldest = owed.peek();
         while (oldest != null && oldest.ended) {
             owed.remove();
             oldest = owed.peek();

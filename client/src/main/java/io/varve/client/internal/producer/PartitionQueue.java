@@ -137,7 +137,7 @@ final class PartitionQueue {
     }
 
     /** The attempt no longer counts. Returns false if it had not counted before. */
-    boolean land(Flight flight) {
+    boolean land(SendAttempt flight) {
         Batch batch = flight.batch();
         flight.ended = true;
         batch.openFlights--;

@@ -30,7 +30,7 @@ public final class ProducerCore {
     private final Map<String, Topic> topics = new HashMap<>();
     private final List<PartitionQueue> queues = new ArrayList<>();
     private final Map<Integer, NodeLink> links = new TreeMap<>();
-    private final Alarm alarm = new Alarm();
+    private final NextDeadline alarm = new NextDeadline();
     private final Outcomes outcomes;
     private final LeaderChanges leaderChanges;
     private int rotation;
@@ -144,14 +144,14 @@ public final class ProducerCore {
      *
      * @param lost all attempts that it owed an answer for
      */
-    public void nodeDown(int node, List<Flight> lost, ErrorDetails error, long now) {
+    public void nodeDown(int node, List<SendAttempt> lost, ErrorDetails error, long now) {
         NodeLink link = link(node);
         link.state = NodeLink.State.DOWN;
         link.owesNothing();
         link.failures++;
         link.retryAtNanos = now + PAUSES.nanos(link.failures, now);
         alarm.at(link.retryAtNanos);
-        for (Flight flight : lost) {
+        for (SendAttempt flight : lost) {
             Batch batch = flight.batch();
             batch.fateUnknown = true;
             if (flight.queue.land(flight) && batch.told) {
@@ -184,7 +184,7 @@ public final class ProducerCore {
     }
 
     /** A batch is stored; an offset of -1 is one that the leader does not know any more. */
-    public void stored(Flight flight, long baseOffset, long logAppendTimeMs, long now) {
+    public void stored(SendAttempt flight, long baseOffset, long logAppendTimeMs, long now) {
         PartitionQueue queue = flight.queue;
         if (queue.land(flight)) {
             queue.failures = 0;
@@ -199,7 +199,7 @@ public final class ProducerCore {
     }
 
     /** The node answered that it did not, or may not have, stored a batch. */
-    public void refused(Flight flight, ErrorDetails error, long now) {
+    public void refused(SendAttempt flight, ErrorDetails error, long now) {
         if (Reasons.isDuplicate(error)) {
             stored(flight, -1, -1, now);
             return;
@@ -367,7 +367,7 @@ public final class ProducerCore {
             throw new IllegalStateException("partition " + queue.topic() + "-" + queue.partition() + ": leader "
                     + queue.leader + " is known, but not the topic's id");
         }
-        Flight flight = new Flight(queue, batch, queue.topicId, now);
+        SendAttempt flight = new SendAttempt(queue, batch, queue.topicId, now);
         batch.attempts++;
         batch.openFlights++;
         batch.flight = flight;

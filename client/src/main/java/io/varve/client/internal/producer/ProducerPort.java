@@ -13,7 +13,7 @@ public interface ProducerPort {
     void connect(int node);
 
     /** Puts a batch on the node's stream. Returns whether the stream takes more; if not, nodeReady follows. */
-    boolean send(int node, Flight flight);
+    boolean send(int node, SendAttempt flight);
 
     /** Breaks a stream that owes answers for too long; answered by nodeDown. */
     void reset(int node);

@@ -10,7 +10,7 @@ import io.varve.client.ErrorDetails;
 import io.varve.client.internal.Connections;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.NodeAddress;
-import io.varve.client.internal.producer.Flight;
+import io.varve.client.internal.producer.SendAttempt;
 import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.BatchResult;
 import io.varve.proto.v1.ProduceResponse;
@@ -41,7 +41,7 @@ final class ProduceCall extends ClientCall.Listener<ProduceResponse> {
     private final Acks acks;
     private final int timeoutMs;
     private final Events events;
-    private final Map<Long, Flight> flights = new HashMap<>();
+    private final Map<Long, SendAttempt> flights = new HashMap<>();
     private @Nullable ClientCall<ProduceBatch, ProduceResponse> call;
     private long lastNumber;
 
@@ -69,7 +69,7 @@ final class ProduceCall extends ClientCall.Listener<ProduceResponse> {
     }
 
     /** Returns whether the stream takes more. The bytes stay the caller's. */
-    boolean send(Flight flight, ByteBuf bytes) {
+    boolean send(SendAttempt flight, ByteBuf bytes) {
         ClientCall<ProduceBatch, ProduceResponse> open = call;
         if (open == null) {
             throw new IllegalStateException("cannot send a batch to node " + node + " before its stream is open");
@@ -85,13 +85,13 @@ final class ProduceCall extends ClientCall.Listener<ProduceResponse> {
 
     /** The attempt that a result is about, once. */
     @Nullable
-    Flight landed(BatchResult result) {
+    SendAttempt landed(BatchResult result) {
         return flights.remove(result.getNumber());
     }
 
     /** All attempts without a result. */
-    List<Flight> lost() {
-        List<Flight> all = new ArrayList<>(flights.values());
+    List<SendAttempt> lost() {
+        List<SendAttempt> all = new ArrayList<>(flights.values());
         flights.clear();
         return all;
     }

@@ -8,7 +8,7 @@ import io.varve.client.Outcome;
 import io.varve.client.VarveException;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Cluster;
-import io.varve.client.internal.Defects;
+import io.varve.client.internal.InternalErrors;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.NodeAddress;
@@ -16,7 +16,7 @@ import io.varve.client.internal.ProducerSettings;
 import io.varve.client.internal.TopicViews;
 import io.varve.client.internal.producer.Batch;
 import io.varve.client.internal.producer.CoreSettings;
-import io.varve.client.internal.producer.Flight;
+import io.varve.client.internal.producer.SendAttempt;
 import io.varve.client.internal.producer.ProducerCore;
 import io.varve.client.internal.producer.ProducerPort;
 import io.varve.proto.v1.BatchResult;
@@ -54,7 +54,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
     private final ProducerSettings settings;
     private final Callbacks callbacks;
     private final ProducerBuffer budget;
-    private final Room room;
+    private final BufferBackpressure room;
     private final Counts counts;
     private final Map<String, TopicBuffers> topics;
     private final Set<RecordBatch> incomplete = ConcurrentHashMap.newKeySet();
@@ -72,7 +72,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
             ProducerSettings settings,
             Callbacks callbacks,
             ProducerBuffer budget,
-            Room room,
+            BufferBackpressure room,
             Counts counts,
             Map<String, TopicBuffers> topics) {
         this.context = context;
@@ -218,7 +218,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
                 "a producer of client {} hit a fatal error, and all its pending records fail",
                 context.settings().clientId(),
                 cause);
-        ErrorDetails why = Defects.of(cause, "the producer", Outcome.NOT_APPLIED);
+        ErrorDetails why = InternalErrors.of(cause, "the producer", Outcome.NOT_APPLIED);
         try {
             shutDown(why);
         } catch (RuntimeException | Error e) {
@@ -268,7 +268,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
             core.throttle(stream.node, response.getThrottleMs() * 1_000_000L, now);
         }
         for (BatchResult result : response.getResultsList()) {
-            Flight flight = stream.landed(result);
+            SendAttempt flight = stream.landed(result);
             if (flight == null) {
                 notice(stream, result);
             } else if (result.hasError()) {
@@ -404,7 +404,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
     }
 
     @Override
-    public boolean send(int node, Flight flight) {
+    public boolean send(int node, SendAttempt flight) {
         ProduceCall stream = streams.get(node);
         if (stream == null) {
             throw new IllegalStateException("cannot send a batch to node " + node + ": there is no stream to it");

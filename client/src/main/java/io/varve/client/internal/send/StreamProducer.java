@@ -43,7 +43,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
     private final Serde<K> keySerde;
     private final Serde<V> valueSerde;
     private final ProducerBuffer budget;
-    private final Room room;
+    private final BufferBackpressure room;
     private final Counts counts = new Counts();
     private final Callbacks callbacks;
     private final Map<String, TopicBuffers> topics = new ConcurrentHashMap<>();
@@ -57,7 +57,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         this.keySerde = keySerde;
         this.valueSerde = valueSerde;
         this.budget = new ProducerBuffer(settings.bufferMemoryBytes());
-        this.room = new Room(budget, settings.patience());
+        this.room = new BufferBackpressure(budget, settings.patience());
         String name = context.threadName("producer");
         this.callbacks = new Callbacks(name + "-callbacks");
         this.sender = new Sender(context, settings, callbacks, budget, room, counts, topics);

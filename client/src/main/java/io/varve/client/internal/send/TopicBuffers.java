@@ -34,7 +34,7 @@ final class TopicBuffers {
     final String topic;
     private final int batchSizeBytes;
     private final ProducerBuffer budget;
-    private final Room room;
+    private final BufferBackpressure room;
     private final SenderPort sender;
     private final AtomicInteger sticky = new AtomicInteger();
     private volatile PartitionBuffer @Nullable [] partitions;
@@ -48,7 +48,7 @@ final class TopicBuffers {
     /** When the topic was first found missing; 0 for not. The sender thread's. */
     long missingSinceNanos;
 
-    TopicBuffers(String topic, int batchSizeBytes, ProducerBuffer budget, Room room, SenderPort sender) {
+    TopicBuffers(String topic, int batchSizeBytes, ProducerBuffer budget, BufferBackpressure room, SenderPort sender) {
         this.topic = topic;
         this.batchSizeBytes = batchSizeBytes;
         this.budget = budget;

@@ -81,7 +81,7 @@ class ProducerCoreTest {
         ready(1);
         assertThat(port.log).last().isEqualTo("allocate");
         core.producerId(7, (short) 0, now);
-        assertThat(port.sent).extracting(Flight::batch).containsExactly(b);
+        assertThat(port.sent).extracting(SendAttempt::batch).containsExactly(b);
         assertThat(b.sequence()).isZero();
         assertThat(b.producerId()).isEqualTo(7);
         core.stored(port.sent.get(0), 40, -1, now);
@@ -127,7 +127,7 @@ class ProducerCoreTest {
         assertThat(port.sent).isEmpty();
         assertThat(core.nextDeadlineNanos()).isEqualTo(now + MS);
         passes(1);
-        assertThat(port.sent).extracting(Flight::batch).containsExactly(open);
+        assertThat(port.sent).extracting(SendAttempt::batch).containsExactly(open);
     }
 
     @Test
@@ -146,7 +146,7 @@ class ProducerCoreTest {
         core.stored(port.sent.get(0), 1, -1, now);
         assertThat(port.sent).hasSize(2);
         core.stored(port.sent.get(1), 2, -1, now);
-        assertThat(port.sent).extracting(Flight::batch).hasSize(3).last().isEqualTo(open);
+        assertThat(port.sent).extracting(SendAttempt::batch).hasSize(3).last().isEqualTo(open);
     }
 
     @Test
@@ -154,8 +154,8 @@ class ProducerCoreTest {
         start();
         Batch one = batch(0, 1);
         Batch two = batch(0, 1);
-        Flight first = port.sent.get(0);
-        Flight second = port.sent.get(1);
+        SendAttempt first = port.sent.get(0);
+        SendAttempt second = port.sent.get(1);
         port.sent.clear();
         core.refused(first, error("NOT_LEADER_OR_FOLLOWER", true, Outcome.NOT_APPLIED), now);
         passes(50);
@@ -163,7 +163,7 @@ class ProducerCoreTest {
         core.refused(second, refusal("OUT_OF_ORDER_SEQUENCE_NUMBER"), now);
         metadata(1, 1);
         passes(50);
-        assertThat(port.sent).extracting(Flight::batch).containsExactly(one, two);
+        assertThat(port.sent).extracting(SendAttempt::batch).containsExactly(one, two);
         assertThat(one.sequence()).isEqualTo(1);
         assertThat(two.sequence()).isEqualTo(2);
         assertThat(port.told).isEmpty();
@@ -174,7 +174,7 @@ class ProducerCoreTest {
         start();
         batch(0, 1);
         batch(0, 1);
-        List<Flight> flights = List.copyOf(port.sent);
+        List<SendAttempt> flights = List.copyOf(port.sent);
         core.refused(flights.get(0), error("REQUEST_TIMED_OUT", true, Outcome.INDETERMINATE), now);
         core.stored(flights.get(1), 2, -1, now);
         assertThat(port.told).isEmpty();
@@ -222,7 +222,7 @@ class ProducerCoreTest {
         core.stored(port.sent.get(0), 0, -1, now);
         Batch unknown = batch(1, 1);
         Batch refused = batch(0, 1);
-        List<Flight> flights = List.copyOf(port.sent).subList(1, 3);
+        List<SendAttempt> flights = List.copyOf(port.sent).subList(1, 3);
         port.sent.clear();
         // P40: partition 0 needs a new epoch, but nobody knows about the batch of partition 1.
         core.refused(flights.get(1), refusal("OUT_OF_ORDER_SEQUENCE_NUMBER"), now);
@@ -230,11 +230,11 @@ class ProducerCoreTest {
         metadata(1, 1);
         passes(50);
         ready(1);
-        assertThat(port.sent).extracting(Flight::batch).containsExactly(unknown);
+        assertThat(port.sent).extracting(SendAttempt::batch).containsExactly(unknown);
         assertThat(unknown.producerEpoch()).isZero();
         assertThat(unknown.sequence()).isEqualTo(1);
         core.stored(port.sent.get(0), 1, -1, now);
-        assertThat(port.sent).extracting(Flight::batch).containsExactly(unknown, refused);
+        assertThat(port.sent).extracting(SendAttempt::batch).containsExactly(unknown, refused);
         assertThat(refused.producerEpoch()).isEqualTo((short) 1);
         assertThat(refused.sequence()).isZero();
     }
@@ -276,7 +276,7 @@ class ProducerCoreTest {
     void shouldGiveABatchToTheNewLeaderAtOnceWhenLeadershipMoves() {
         start();
         Batch b = batch(0, 1);
-        Flight old = port.sent.get(0);
+        SendAttempt old = port.sent.get(0);
         metadata(2, 1);
         ready(2);
         assertThat(port.sent).hasSize(2);

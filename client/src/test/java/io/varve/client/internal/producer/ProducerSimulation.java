@@ -300,7 +300,7 @@ final class ProducerSimulation implements ProducerPort {
     }
 
     @Override
-    public boolean send(int node, Flight flight) {
+    public boolean send(int node, SendAttempt flight) {
         Stream s = Objects.requireNonNull(streams.get(node));
         require(!s.connecting && !s.blocked, "sent to a stream that takes nothing");
         require(!released.contains(flight.batch()), "sent after its bytes were released");
@@ -396,7 +396,7 @@ final class ProducerSimulation implements ProducerPort {
         boolean hung;
         final ArrayDeque<Request> requests = new ArrayDeque<>();
         final ArrayDeque<Object[]> answers = new ArrayDeque<>();
-        final List<Flight> flights = new ArrayList<>();
+        final List<SendAttempt> flights = new ArrayList<>();
 
         Stream(int node) {
             this.node = node;

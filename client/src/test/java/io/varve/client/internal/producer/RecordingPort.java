@@ -8,7 +8,7 @@ import java.util.List;
 /** Writes down what the core asks for. */
 final class RecordingPort implements ProducerPort {
     final List<String> log = new ArrayList<>();
-    final List<Flight> sent = new ArrayList<>();
+    final List<SendAttempt> sent = new ArrayList<>();
     final List<String> told = new ArrayList<>();
     final List<Batch> released = new ArrayList<>();
     final List<Batch> open = new ArrayList<>();
@@ -26,7 +26,7 @@ final class RecordingPort implements ProducerPort {
     }
 
     @Override
-    public boolean send(int node, Flight flight) {
+    public boolean send(int node, SendAttempt flight) {
         sent.add(flight);
         return !full;
     }

@@ -96,8 +96,8 @@ final class SimulatedLog {
     }
 
     /** What a batch looked like when its bytes were read by the connection. */
-    record Request(Flight flight, long producerId, short epoch, int sequence, List<Integer> records) {
-        static Request of(Flight flight, List<Integer> records) {
+    record Request(SendAttempt flight, long producerId, short epoch, int sequence, List<Integer> records) {
+        static Request of(SendAttempt flight, List<Integer> records) {
             Batch b = flight.batch();
             return new Request(flight, b.producerId(), b.producerEpoch(), b.sequence(), records);
         }

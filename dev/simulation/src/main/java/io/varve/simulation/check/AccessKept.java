@@ -2,8 +2,8 @@
 package io.varve.simulation.check;
 
 import io.varve.metadata.access.AccessMode;
-import io.varve.metadata.access.AccessRule;
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.AclEntry;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.UserImage;
 import io.varve.metadata.image.MetadataImage;
@@ -30,14 +30,14 @@ public final class AccessKept extends Invariant {
             return;
         }
         require(
-                !now.isSuper(Asker.USER + INTRUDER)
+                !now.isSuper(ClientPrincipal.USER + INTRUDER)
                         && !now.revoked().contains(SERIAL_IN_USE)
                         && !(now.isDecided() && now.mode() == AccessMode.OFF),
                 "S1: somebody did what is for super users",
                 now);
-        require(now.user(AccessRule.ANY).isEmpty(), "S2: a user has a name that nobody can have", now);
+        require(now.user(AclEntry.ANY).isEmpty(), "S2: a user has a name that nobody can have", now);
         for (UserImage was : before.users().values()) {
-            String principal = Asker.USER + was.name();
+            String principal = ClientPrincipal.USER + was.name();
             now.user(was.name())
                     .ifPresentOrElse(
                             is -> require(

@@ -4,7 +4,7 @@ package io.varve.simulation.client;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
 import io.varve.client.internal.producer.Batch;
-import io.varve.client.internal.producer.Flight;
+import io.varve.client.internal.producer.SendAttempt;
 import io.varve.client.internal.producer.ProducerCore;
 import io.varve.client.internal.producer.ProducerPort;
 import io.varve.client.internal.producer.TopicView;
@@ -125,7 +125,7 @@ public final class SimProducer implements ProducerPort {
     }
 
     @Override
-    public boolean send(int node, Flight flight) {
+    public boolean send(int node, SendAttempt flight) {
         Stream stream = streams.get(node);
         if (stream == null) {
             throw new IllegalStateException("producer " + setup.number() + " has no stream to node " + node);
@@ -143,7 +143,7 @@ public final class SimProducer implements ProducerPort {
 
     private final class Stream implements Connection.Events {
         private final int node;
-        private final Map<Long, Flight> flights = new TreeMap<>();
+        private final Map<Long, SendAttempt> flights = new TreeMap<>();
         private @Nullable Connection connection;
         private long lastNumber;
 
@@ -151,7 +151,7 @@ public final class SimProducer implements ProducerPort {
             this.node = node;
         }
 
-        boolean send(Flight flight) {
+        boolean send(SendAttempt flight) {
             Parcel parcel = (Parcel) flight.batch().content();
             LogId id = new LogId(flight.topicId(), flight.partition());
             ClientRequest.Produce request = new ClientRequest.Produce(
@@ -194,7 +194,7 @@ public final class SimProducer implements ProducerPort {
 
         @Override
         public void answered(long number, ClientAnswer answer) {
-            Flight flight = flights.remove(number);
+            SendAttempt flight = flights.remove(number);
             if (flight == null) {
                 return;
             }
@@ -211,7 +211,7 @@ public final class SimProducer implements ProducerPort {
         @Override
         public void down(String why) {
             if (streams.remove(node, this)) {
-                List<Flight> lost = new ArrayList<>(flights.values());
+                List<SendAttempt> lost = new ArrayList<>(flights.values());
                 flights.clear();
                 core.nodeDown(node, lost, network("the connection to node " + node + " ended: " + why), now());
                 arm();

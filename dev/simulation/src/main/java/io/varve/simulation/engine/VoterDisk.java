@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.engine;
 
-import io.varve.metadata.VoterLife;
+import io.varve.metadata.VoterIncarnation;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 final class VoterDisk {
     private final String voter;
     private int stored; // commits of the log
-    private long life = VoterLife.NONE;
-    private long admittedLife = VoterLife.NONE;
-    private long laterLife = VoterLife.NONE; // that others know
+    private long life = VoterIncarnation.NONE;
+    private long admittedLife = VoterIncarnation.NONE;
+    private long laterLife = VoterIncarnation.NONE; // that others know
     private Map<String, Long> noted = new TreeMap<>();
     private @Nullable VoterDisk remembered;
     private boolean admitted;
@@ -37,7 +37,7 @@ final class VoterDisk {
     /** In a new process. */
     void begin(long incarnation) {
         if (life == admittedLife) {
-            life = VoterLife.after(life, (int) incarnation);
+            life = VoterIncarnation.after(life, (int) incarnation);
         }
         admitted = false;
         forgetful = false; // it only knows what it is told
@@ -46,8 +46,8 @@ final class VoterDisk {
     /** It says to all other voters that it can reach that it has begun, and hears whether one of them knows better. */
     void announceTo(List<VoterDisk> others) {
         for (VoterDisk other : others) {
-            long known = other.noted.getOrDefault(voter, VoterLife.NONE);
-            if (!admitted && VoterLife.isOlderCopy(known, admittedLife, life)) {
+            long known = other.noted.getOrDefault(voter, VoterIncarnation.NONE);
+            if (!admitted && VoterIncarnation.isOlderCopy(known, admittedLife, life)) {
                 laterLife = Math.max(laterLife, known);
                 forgetful = true;
             }
@@ -94,8 +94,8 @@ final class VoterDisk {
         VoterDisk copy = other.remembered;
         return copy == null
                 || stored == commits
-                || VoterLife.isOlderCopy(
-                        noted.getOrDefault(other.voter, VoterLife.NONE), copy.admittedLife, VoterLife.NONE);
+                || VoterIncarnation.isOlderCopy(
+                        noted.getOrDefault(other.voter, VoterIncarnation.NONE), copy.admittedLife, VoterIncarnation.NONE);
     }
 
     void restore() {

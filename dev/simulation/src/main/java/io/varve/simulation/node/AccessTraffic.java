@@ -2,9 +2,9 @@
 package io.varve.simulation.node;
 
 import io.varve.metadata.access.AccessMode;
-import io.varve.metadata.access.AccessRule;
-import io.varve.metadata.access.Asker;
-import io.varve.metadata.access.Hidden;
+import io.varve.metadata.access.AclEntry;
+import io.varve.metadata.access.ClientPrincipal;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.Verifier;
 import io.varve.metadata.command.CommandBody;
@@ -59,9 +59,9 @@ final class AccessTraffic {
         if (view.committed().featureLevel() < FeatureRange.ACCESS) {
             operator.raiseFeatureLevel(FeatureRange.ACCESS);
         } else if (random.nextInt(4) == 0) {
-            operator.change(random.nextInt(4) == 0 ? "" : Asker.USER + AccessKept.INTRUDER, forbidden());
+            operator.change(random.nextInt(4) == 0 ? "" : ClientPrincipal.USER + AccessKept.INTRUDER, forbidden());
         } else {
-            operator.change(Asker.OWNER, any());
+            operator.change(ClientPrincipal.OWNER, any());
         }
         world.scheduler().after(random.between(50, 600) * MILLI, "change access", this::next);
     }
@@ -70,16 +70,16 @@ final class AccessTraffic {
         return switch (random.nextInt(4)) {
             case 0 -> mode(AccessMode.OFF);
             case 1 -> user(AccessKept.INTRUDER, true);
-            case 2 -> user(AccessRule.ANY, false);
+            case 2 -> user(AclEntry.ANY, false);
             default -> new RevokeCertificate(AccessKept.SERIAL_IN_USE);
         };
     }
 
     private CommandBody.OfSecurity any() {
         String name = "user-" + random.nextInt(3);
-        List<AccessRule> rule = List.of(new AccessRule(
-                Asker.USER + name,
-                AccessRule.ANY,
+        List<AclEntry> rule = List.of(new AclEntry(
+                ClientPrincipal.USER + name,
+                AclEntry.ANY,
                 Resource.RESOURCE_TOPIC,
                 "t" + random.nextInt(3),
                 false,
@@ -91,7 +91,7 @@ final class AccessTraffic {
             case 3 -> new DeleteUser(name, false);
             case 4, 5 -> new ChangeRules(rule, List.of());
             case 6 -> new ChangeRules(List.of(), rule);
-            case 7 -> new SetQuota(Asker.USER + name, OptionalLong.of(random.nextInt(3)), OptionalLong.empty());
+            case 7 -> new SetQuota(ClientPrincipal.USER + name, OptionalLong.of(random.nextInt(3)), OptionalLong.empty());
             default -> new RevokeCertificate(Integer.toString(1 + random.nextInt(9)));
         };
     }
@@ -106,8 +106,8 @@ final class AccessTraffic {
         return new SetUser(name, Optional.of(isSuper), List.of(verifier), Set.of(), false, false);
     }
 
-    private Hidden bytes() {
-        return Hidden.of(ByteBuffer.allocate(ScramMechanism.SHA_256.keyLength())
+    private SecretBytes bytes() {
+        return SecretBytes.of(ByteBuffer.allocate(ScramMechanism.SHA_256.keyLength())
                 .putInt(random.nextInt(1 << 30))
                 .array());
     }

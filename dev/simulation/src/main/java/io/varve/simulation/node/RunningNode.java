@@ -19,7 +19,7 @@ import io.varve.node.partition.ReplicaMetadata;
 import io.varve.node.partition.ReplicaReports;
 import io.varve.node.push.InSyncRequests;
 import io.varve.node.push.PushSettings;
-import io.varve.node.push.PushWorld;
+import io.varve.node.push.PushDependencies;
 import io.varve.node.push.ReplicaPush;
 import io.varve.node.registration.BrokerEpochs;
 import io.varve.node.registration.BrokerSession;
@@ -52,7 +52,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** One process of a simulated node, from its start to its end: everything that is forgotten with it. */
-final class RunningNode implements NodeServices, BrokerSession.Owner, PushWorld.Metadata {
+final class RunningNode implements NodeServices, BrokerSession.Owner, PushDependencies.Metadata {
     /** Nothing that is done again and again may fail. */
     static final TaskWatch TASKS = new TaskWatch() {
         @Override
@@ -123,7 +123,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushWorld.
                 new LoopGroup(PARTITION_LOOPS, TAIL_CACHE_BYTES, this::openLoop, new CatchUps(TightLimits.CATCH_UPS));
         this.push = new ReplicaPush(
                 self,
-                new PushWorld(partitionLoops, this::partition, this),
+                new PushDependencies(partitionLoops, this::partition, this),
                 PushSettings.forBatchesUpTo(MAX_BATCH_BYTES, "simulation"),
                 new InSyncRequests(host.nodeId(), control.controller()::alterPartition),
                 peers,

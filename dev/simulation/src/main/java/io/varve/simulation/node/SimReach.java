@@ -5,7 +5,7 @@ import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.controller.ReplicaAnswer;
 import io.varve.metadata.image.ReplicaId;
-import io.varve.metadata.runtime.NodeReach;
+import io.varve.metadata.runtime.NodeProbe;
 import io.varve.simulation.engine.NetStream;
 import io.varve.simulation.engine.Network;
 import io.varve.simulation.engine.NodeProcess;
@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** How a simulated controller reaches out to nodes: each question has a stream of its own. */
-final class SimReach implements NodeReach {
+final class SimReach implements NodeProbe {
     private static final long PATIENCE_NANOS = 1_000_000_000L;
 
     private final NodeProcess process;

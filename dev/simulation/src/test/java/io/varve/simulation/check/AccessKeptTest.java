@@ -3,7 +3,7 @@ package io.varve.simulation.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.SetUser;
 import io.varve.metadata.command.MetadataCommand;
@@ -40,10 +40,10 @@ class AccessKeptTest {
 
     @Test
     void shouldLetNoOrdinaryUserBecomeASuperUser() {
-        apply(Asker.OWNER, superUser("admin"));
-        assertThat(image.security().isSuper(Asker.USER + "admin")).isTrue();
+        apply(ClientPrincipal.OWNER, superUser("admin"));
+        assertThat(image.security().isSuper(ClientPrincipal.USER + "admin")).isTrue();
 
-        CommandResult result = apply(Asker.USER + AccessKept.INTRUDER, superUser(AccessKept.INTRUDER));
+        CommandResult result = apply(ClientPrincipal.USER + AccessKept.INTRUDER, superUser(AccessKept.INTRUDER));
 
         assertThat(checker.violations())
                 .withFailMessage(() -> checker.violations().toString())

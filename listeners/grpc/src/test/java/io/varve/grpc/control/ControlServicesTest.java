@@ -28,8 +28,8 @@ import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.security.Caller;
 import io.varve.grpc.call.CallInterceptor;
 import io.varve.grpc.call.ServiceBinder;
-import io.varve.metadata.access.AccessRule;
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.AclEntry;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.command.CommandBody;
 import io.varve.proto.v1.Authorization;
 import io.varve.proto.v1.ChangeVotersRequest;
@@ -64,7 +64,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ControlServicesTest {
 
-    private static final String ANONYMOUS = Asker.ANONYMOUS.substring(Asker.USER.length());
+    private static final String ANONYMOUS = ClientPrincipal.ANONYMOUS.substring(ClientPrincipal.USER.length());
     private static final String THING = "thing";
 
     private final TestBroker node = new TestBroker().topics("orders");
@@ -93,7 +93,7 @@ class ControlServicesTest {
             Message request = sample(schema(method).getInputType());
             assertThat(start(method, request).finish().getCode()).as(name).isEqualTo(Status.Code.PERMISSION_DENIED);
 
-            List<AccessRule> acls = new ArrayList<>(List.of(acl(declared.getOperation(), declared.getResource())));
+            List<AclEntry> acls = new ArrayList<>(List.of(acl(declared.getOperation(), declared.getResource())));
             if (declared.getOnTopics() != Operation.OPERATION_UNSPECIFIED) {
                 acls.add(acl(declared.getOnTopics(), Resource.RESOURCE_TOPIC));
             }
@@ -213,9 +213,9 @@ class ControlServicesTest {
         return schema(method).getOptions().getExtension(Options.authorization);
     }
 
-    private static AccessRule acl(Operation operation, Resource resource) {
-        return new AccessRule(
-                Asker.ANONYMOUS,
+    private static AclEntry acl(Operation operation, Resource resource) {
+        return new AclEntry(
+                ClientPrincipal.ANONYMOUS,
                 "*",
                 resource,
                 resource == Resource.RESOURCE_CLUSTER ? "kafka-cluster" : THING,

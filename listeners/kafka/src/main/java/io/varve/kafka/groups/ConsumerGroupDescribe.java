@@ -5,7 +5,7 @@ import io.varve.broker.Broker;
 import io.varve.broker.admin.MetadataQueries;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
-import io.varve.group.machine.KafkaPositions;
+import io.varve.group.machine.KafkaOffsets;
 import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
@@ -38,7 +38,7 @@ public record ConsumerGroupDescribe(Broker broker) implements Handler<ConsumerGr
     private CompletableFuture<DescribedGroup> describe(Call call, String group) {
         GroupCoordinator groups = broker.groups().forDescribe(call.caller(), group);
         GroupRequests.requireId(group);
-        return groups.read(GroupSettings.partitionOf(group), KafkaPositions.describeNew(List.of(group)))
+        return groups.read(GroupSettings.partitionOf(group), KafkaOffsets.describeNew(List.of(group)))
                 .thenApply(found -> visible(call, found.get(0)));
     }
 

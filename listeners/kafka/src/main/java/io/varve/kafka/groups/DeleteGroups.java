@@ -2,7 +2,7 @@
 package io.varve.kafka.groups;
 
 import io.varve.broker.Broker;
-import io.varve.group.machine.KafkaPositions;
+import io.varve.group.machine.KafkaOffsets;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
@@ -18,7 +18,7 @@ public record DeleteGroups(Broker broker) implements Handler<DeleteGroupsRequest
                         request.groupsNames().stream().distinct().toList(),
                         group -> broker.groups()
                                 .forDelete(call.caller(), group)
-                                .write(group, KafkaPositions.delete(GroupRequests.caller(call), group))
+                                .write(group, KafkaOffsets.delete(GroupRequests.caller(call), group))
                                 .thenApply(found -> found.find(group).duplicate()),
                         (group, error) ->
                                 new DeletableGroupResult().setGroupId(group).setErrorCode(error.code()))

@@ -3,7 +3,7 @@ package io.varve.kafka.groups;
 
 import io.varve.broker.Broker;
 import io.varve.group.GroupSettings;
-import io.varve.group.machine.KafkaPositions;
+import io.varve.group.machine.KafkaOffsets;
 import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
@@ -23,7 +23,7 @@ public record DescribeGroups(Broker broker) implements Handler<DescribeGroupsReq
                                 .forDescribe(call.caller(), group)
                                 .read(
                                         GroupSettings.partitionOf(group),
-                                        KafkaPositions.describe(GroupRequests.caller(call), List.of(group)))
+                                        KafkaOffsets.describe(GroupRequests.caller(call), List.of(group)))
                                 .thenApply(found -> found.get(0)),
                         (group, error) -> DescribeGroupsResponse.groupError(group, error))
                 .thenApply(found -> {

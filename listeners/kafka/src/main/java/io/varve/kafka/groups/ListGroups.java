@@ -2,7 +2,7 @@
 package io.varve.kafka.groups;
 
 import io.varve.broker.Broker;
-import io.varve.group.machine.KafkaPositions;
+import io.varve.group.machine.KafkaOffsets;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
@@ -19,7 +19,7 @@ public record ListGroups(Broker broker) implements Handler<ListGroupsRequestData
                 .listLocal(
                         call.caller(),
                         (groups, shard) ->
-                                groups.read(shard, KafkaPositions.list(request)).exceptionally(ListGroups::notYet),
+                                groups.read(shard, KafkaOffsets.list(request)).exceptionally(ListGroups::notYet),
                         ListGroupsResponseData.ListedGroup::groupId)
                 .thenApply(groups -> new ListGroupsResponseData().setGroups(groups)));
     }

@@ -3,7 +3,7 @@ package io.varve.kafka.groups;
 
 import io.varve.broker.Broker;
 import io.varve.group.GroupCoordinator;
-import io.varve.group.machine.KafkaPositions;
+import io.varve.group.machine.KafkaOffsets;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
 import java.util.ArrayList;
@@ -31,14 +31,14 @@ public record OffsetCommit(Broker broker) implements Handler<OffsetCommitRequest
             if (name.isEmpty() || broker.groups().mayChangeOffsets(call.caller(), name.get())) {
                 allowed.add(topic);
             } else {
-                denied.add(KafkaPositions.refused(topic, topic.partitions(), Errors.TOPIC_AUTHORIZATION_FAILED));
+                denied.add(KafkaOffsets.refused(topic, topic.partitions(), Errors.TOPIC_AUTHORIZATION_FAILED));
             }
         }
         OffsetCommitRequestData wanted =
                 denied.isEmpty() ? request : request.duplicate().setTopics(allowed);
         call.answer(groups.write(
                         request.groupId(),
-                        KafkaPositions.commit(GroupRequests.caller(call), wanted, call.version() >= WITH_IDS))
+                        KafkaOffsets.commit(GroupRequests.caller(call), wanted, call.version() >= WITH_IDS))
                 .thenApply(answer -> answer.setTopics(GroupRequests.concat(answer.topics(), denied))));
     }
 }

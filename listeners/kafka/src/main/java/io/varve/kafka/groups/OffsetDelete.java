@@ -3,7 +3,7 @@ package io.varve.kafka.groups;
 
 import io.varve.broker.Broker;
 import io.varve.group.GroupCoordinator;
-import io.varve.group.machine.KafkaPositions;
+import io.varve.group.machine.KafkaOffsets;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
@@ -31,7 +31,7 @@ public record OffsetDelete(Broker broker) implements Handler<OffsetDeleteRequest
                         Errors.TOPIC_AUTHORIZATION_FAILED);
             }
         }
-        call.answer(groups.write(request.groupId(), KafkaPositions.deleteOffsets(GroupRequests.caller(call), wanted))
+        call.answer(groups.write(request.groupId(), KafkaOffsets.deleteOffsets(GroupRequests.caller(call), wanted))
                 .thenApply(done -> answer.merge(done).build().data()));
     }
 }

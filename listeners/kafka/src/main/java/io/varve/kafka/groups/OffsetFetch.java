@@ -5,7 +5,7 @@ import io.varve.broker.Broker;
 import io.varve.broker.admin.MetadataQueries;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
-import io.varve.group.machine.KafkaPositions;
+import io.varve.group.machine.KafkaOffsets;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
@@ -46,7 +46,7 @@ public record OffsetFetch(Broker broker) implements Handler<OffsetFetchRequestDa
         int shard = GroupSettings.partitionOf(group.groupId());
         boolean byId = call.version() >= WITH_IDS;
         if (group.topics() == null) {
-            return groups.read(shard, KafkaPositions.fetch(group, call.version(), byId))
+            return groups.read(shard, KafkaOffsets.fetch(group, call.version(), byId))
                     .thenApply(all -> visible(call, all));
         }
         List<OffsetFetchRequestTopics> allowed = new ArrayList<>();
@@ -56,11 +56,11 @@ public record OffsetFetch(Broker broker) implements Handler<OffsetFetchRequestDa
             if (name.isEmpty() || MetadataQueries.mayDescribe(call.caller(), name.get())) {
                 allowed.add(topic);
             } else {
-                denied.add(KafkaPositions.refused(topic, Errors.TOPIC_AUTHORIZATION_FAILED));
+                denied.add(KafkaOffsets.refused(topic, Errors.TOPIC_AUTHORIZATION_FAILED));
             }
         }
         OffsetFetchRequestGroup wanted = group.duplicate().setTopics(allowed);
-        return groups.read(shard, KafkaPositions.fetch(wanted, call.version(), byId))
+        return groups.read(shard, KafkaOffsets.fetch(wanted, call.version(), byId))
                 .exceptionally(failure -> OffsetFetchResponse.groupError(wanted, Codes.error(failure), call.version()))
                 .thenApply(answer -> answer.setTopics(GroupRequests.concat(answer.topics(), denied)));
     }

@@ -5,7 +5,7 @@ import io.varve.broker.Broker;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
-import io.varve.metadata.access.AccessRule;
+import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.command.CommandBody.ChangeRules;
 import io.varve.metadata.machine.SecurityCommands;
 import io.varve.proto.v1.Operation;
@@ -53,12 +53,12 @@ public record AclRequests(Broker broker) {
                 .serve(ApiKeys.DELETE_ACLS, 1, 3, this::delete);
     }
 
-    private static List<AccessRule> matching(Collection<AccessRule> acls, AclBindingFilter filter) {
+    private static List<AclEntry> matching(Collection<AclEntry> acls, AclBindingFilter filter) {
         return acls.stream().filter(rule -> filter.matches(binding(rule))).toList();
     }
 
     private void describe(Call call, DescribeAclsRequestData request) {
-        Collection<AccessRule> acls = broker.admin().security().acls(call.caller());
+        Collection<AclEntry> acls = broker.admin().security().acls(call.caller());
         AclBindingFilter filter = filter(
                 new ResourcePatternFilter(
                         ResourceType.fromCode(request.resourceTypeFilter()),
@@ -86,7 +86,7 @@ public record AclRequests(Broker broker) {
     private void create(Call call, CreateAclsRequestData request) {
         var changes = broker.admin().security().aclChanges(call.caller());
         CreateAclsResponseData answer = new CreateAclsResponseData();
-        List<AccessRule> added = new ArrayList<>();
+        List<AclEntry> added = new ArrayList<>();
         List<AclCreationResult> pending = new ArrayList<>();
         for (AclCreation one : request.creations()) {
             AclCreationResult result = new AclCreationResult();
@@ -114,8 +114,8 @@ public record AclRequests(Broker broker) {
         result.setErrorCode(Codes.error(why).code()).setErrorMessage(Codes.sentence(why));
     }
 
-    private static AccessRule validRule(AclCreation creation) {
-        AccessRule rule;
+    private static AclEntry validRule(AclCreation creation) {
+        AclEntry rule;
         try {
             rule = rule(CreateAclsRequest.aclBinding(creation));
         } catch (IllegalArgumentException e) { // ANY or MATCH, which only filters may have
@@ -129,8 +129,8 @@ public record AclRequests(Broker broker) {
 
     private void delete(Call call, DeleteAclsRequestData request) {
         var changes = broker.admin().security().aclChanges(call.caller());
-        Collection<AccessRule> acls = broker.image().get().security().rules();
-        List<List<AccessRule>> found = new ArrayList<>();
+        Collection<AclEntry> acls = broker.image().get().security().rules();
+        List<List<AclEntry>> found = new ArrayList<>();
         for (DeleteAclsFilter one : request.filters()) {
             found.add(matching(
                     acls,
@@ -144,7 +144,7 @@ public record AclRequests(Broker broker) {
                             one.operation(),
                             one.permissionType())));
         }
-        List<AccessRule> removed =
+        List<AclEntry> removed =
                 found.stream().flatMap(List::stream).distinct().toList();
         call.answer(changes.submit(new ChangeRules(List.of(), removed)).handle((done, failure) -> {
             Errors error = failure == null ? Errors.NONE : Codes.error(failure);
@@ -159,7 +159,7 @@ public record AclRequests(Broker broker) {
         }));
     }
 
-    private static AclBinding binding(AccessRule rule) {
+    private static AclBinding binding(AclEntry rule) {
         return new AclBinding(
                 new ResourcePattern(
                         ResourceType.valueOf(rule.resource().name().replace("RESOURCE_", "")),
@@ -172,7 +172,7 @@ public record AclRequests(Broker broker) {
                         rule.allows() ? AclPermissionType.ALLOW : AclPermissionType.DENY));
     }
 
-    private static AccessRule rule(AclBinding binding) {
+    private static AclEntry rule(AclBinding binding) {
         ResourceType type = binding.pattern().resourceType();
         Resource resource = Stream.of(Resource.values())
                 .filter(r -> r.name().equals("RESOURCE_" + type))
@@ -184,7 +184,7 @@ public record AclRequests(Broker broker) {
                 .min(Comparator.naturalOrder())
                 .orElseThrow(() -> Errors.INVALID_REQUEST.exception(
                         "ACLs for the operation " + binding.entry().operation() + " are not supported"));
-        return new AccessRule(
+        return new AclEntry(
                 binding.entry().principal(),
                 binding.entry().host(),
                 resource,

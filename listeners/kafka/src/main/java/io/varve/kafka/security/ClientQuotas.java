@@ -6,7 +6,7 @@ import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
-import io.varve.metadata.access.Asker;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.Quota;
 import io.varve.metadata.command.CommandBody.SetQuota;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ public record ClientQuotas(Broker broker) {
     private void describe(Call call, DescribeClientQuotasRequestData request) {
         List<DescribeClientQuotasResponseData.EntryData> entries = new ArrayList<>();
         broker.admin().security().quotas(call.caller()).forEach((principal, quota) -> {
-            String user = principal.equals(Quota.EVERYBODY) ? null : principal.substring(Asker.USER.length());
+            String user = principal.equals(Quota.EVERYBODY) ? null : principal.substring(ClientPrincipal.USER.length());
             if (!(request.strict() && request.components().isEmpty())
                     && request.components().stream().allMatch(wanted -> matches(wanted, user))) {
                 entries.add(new DescribeClientQuotasResponseData.EntryData()
@@ -94,7 +94,7 @@ public record ClientQuotas(Broker broker) {
         }
         String user = entry.entity().get(0).entityName();
         return new SetQuota(
-                user == null ? Quota.EVERYBODY : Asker.USER + user,
+                user == null ? Quota.EVERYBODY : ClientPrincipal.USER + user,
                 rates.getOrDefault(PRODUCE, OptionalLong.empty()),
                 rates.getOrDefault(CONSUME, OptionalLong.empty()));
     }

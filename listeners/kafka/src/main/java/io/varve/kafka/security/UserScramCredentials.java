@@ -6,7 +6,7 @@ import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
-import io.varve.metadata.access.Hidden;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.UserImage;
 import io.varve.metadata.access.Verifier;
@@ -121,6 +121,6 @@ public record UserScramCredentials(Broker broker) {
         ScramMechanism mechanism = mechanism(one.mechanism());
         PasswordKeys keys = PasswordKeys.ofSalted(mechanism.digest(), one.saltedPassword());
         return new Verifier(
-                mechanism, Hidden.of(one.salt()), one.iterations(), Hidden.of(keys.stored()), Hidden.of(keys.server()));
+                mechanism, SecretBytes.of(one.salt()), one.iterations(), SecretBytes.of(keys.stored()), SecretBytes.of(keys.server()));
     }
 }

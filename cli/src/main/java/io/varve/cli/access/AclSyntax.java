@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.access;
+
+import io.varve.cli.CommandFailure;
+import io.varve.proto.AclWords;
+import io.varve.proto.v1.AccessRule;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** Rules as people type and read them: {@code allow billing read topic:orders-*}. */
+final class AclSyntax {
+    private static final String USER = AclWords.USER;
+    private static final String ANY = AclWords.ANY;
+
+    private AclSyntax() {}
+
+    /**
+     * Reads an ACL without correcting it, so that every stored one can be named.
+     *
+     * @param isLiteral whether a final {@code *} is part of the name
+     */
+    static AccessRule of(boolean allows, String who, String operation, String thing, String host, boolean isLiteral) {
+        int colon = thing.indexOf(':');
+        Resource resource = resource(colon < 0 ? thing : thing.substring(0, colon));
+        String name = colon < 0 ? "" : thing.substring(colon + 1);
+        if (name.isEmpty() && resource != Resource.RESOURCE_CLUSTER) {
+            throw CommandFailure.usage(
+                    "\"" + thing + "\" does not name a " + AclWords.of(resource),
+                    "write " + AclWords.of(resource) + ":NAME, or " + AclWords.of(resource) + ":* for all");
+        }
+        boolean isPrefix = !isLiteral && name.length() > 1 && name.endsWith(ANY);
+        return AccessRule.newBuilder()
+                .setAllows(allows)
+                .setPrincipal(principal(who))
+                .setHost(host.isEmpty() ? ANY : host)
+                .setOperation(operation(operation))
+                .setResource(resource)
+                .setIsPrefix(isPrefix)
+                .setName(name.isEmpty() ? AclWords.CLUSTER : name.substring(0, name.length() - (isPrefix ? 1 : 0)))
+                .build();
+    }
+
+    /** {@code billing} is a user; what Kafka writes is taken as it stands. */
+    static String principal(String who) {
+        return who.startsWith(USER) ? who : USER + who;
+    }
+
+    static String who(String principal) {
+        return principal.startsWith(USER) ? principal.substring(USER.length()) : principal;
+    }
+
+    static Operation operation(String text) {
+        String wanted = text.strip().toUpperCase(Locale.ROOT).replace('-', '_');
+        return Arrays.stream(Operation.values())
+                .filter(o -> o != Operation.UNRECOGNIZED && o != Operation.OPERATION_UNSPECIFIED)
+                .filter(o -> o.name().equals("OPERATION_" + wanted))
+                .findFirst()
+                .orElseThrow(() -> CommandFailure.usage(
+                        "\"" + text + "\" is not an operation",
+                        "use one of "
+                                + Arrays.stream(Operation.values())
+                                        .filter(o ->
+                                                o != Operation.UNRECOGNIZED && o != Operation.OPERATION_UNSPECIFIED)
+                                        .map(AclWords::of)
+                                        .collect(Collectors.joining(", "))));
+    }
+
+    private static Resource resource(String text) {
+        String wanted = text.strip().toUpperCase(Locale.ROOT).replace('-', '_');
+        return Arrays.stream(Resource.values())
+                .filter(r -> r != Resource.UNRECOGNIZED && r != Resource.RESOURCE_UNSPECIFIED)
+                .filter(r -> r.name().equals("RESOURCE_" + wanted))
+                .findFirst()
+                .orElseThrow(() -> CommandFailure.usage(
+                        "\"" + text + "\" is not a resource type",
+                        "write topic:NAME, group:NAME, transactional-id:NAME or cluster"));
+    }
+
+    /** As the commands take it. */
+    static String of(AccessRule rule) {
+        return String.join(" ", AclWords.of(rule));
+    }
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.cert;
+
+import io.varve.cli.Console;
+import java.nio.file.Path;
+import picocli.CommandLine.Option;
+
+/** {@code --dir} of commands that sign. Confined to the thread of the command. */
+final class CaDirectoryOption {
+
+    @Option(
+            names = "--dir",
+            paramLabel = "DIR",
+            defaultValue = CertificateAuthority.DIRECTORY,
+            description = "The directory that contains ca.crt and ca.key. The new files are written to a"
+                    + " subdirectory of it (default: ${DEFAULT-VALUE}).")
+    private Path directory = Path.of(CertificateAuthority.DIRECTORY);
+
+    CertificateAuthority open(Console console) {
+        CertificateAuthority authority = CertificateAuthority.open(directory);
+        if (!authority.hasKeyIdentifier()) {
+            console.err()
+                    .println(
+                            "warning: " + directory.resolve(CertificateAuthority.CERTIFICATE) + " has no key identifier, so strict"
+                                    + " clients such as Python 3.13 refuse what it signs; see \"Replace the CA\" in docs/security.md");
+        }
+        return authority;
+    }
+
+    Path place(Subject subject) {
+        return subject.place(directory);
+    }
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.client.internal;
+
+import io.varve.client.ErrorCode;
+import io.varve.client.ErrorDetails;
+import io.varve.client.Outcome;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Failures of the client itself, or of a library beside it. Made without gRPC and protobuf, which may be what is broken.
+ * <i>Thread-safe.</i>
+ */
+public final class InternalErrors {
+    private InternalErrors() {}
+
+    /**
+     * @param what the subject of a sentence that goes on with "failed"
+     * @param outcome whether what was asked for may have been done all the same
+     */
+    public static ErrorDetails of(Throwable cause, String what, Outcome outcome) {
+        LinkageError linkage = linkage(cause);
+        Throwable root = linkage == null ? cause : linkage;
+        return new ErrorDetails(
+                ErrorCode.INTERNAL,
+                "UNKNOWN_SERVER_ERROR",
+                what + " failed: " + root,
+                linkage == null
+                        ? "see the client's log"
+                        : "a library on the class path is missing, or older than the client requires; found "
+                                + Libraries.found(),
+                false,
+                outcome,
+                Map.of(),
+                root);
+    }
+
+    /** The first cause that says that classes do not fit together: another attempt fails in the same way. */
+    public static @Nullable LinkageError linkage(@Nullable Throwable failure) {
+        int depth = 0;
+        for (Throwable t = failure; t != null && depth < 16; t = t.getCause(), depth++) {
+            if (t instanceof LinkageError found) {
+                return found;
+            }
+        }
+        return null;
+    }
+}

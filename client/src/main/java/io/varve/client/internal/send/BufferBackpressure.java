@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.client.internal.send;
+
+import io.varve.client.ErrorCode;
+import io.varve.client.ErrorDetails;
+import io.varve.client.Outcome;
+import io.varve.client.VarveException;
+import io.varve.client.errors.BufferExhaustedException;
+import io.varve.client.internal.ClientContext;
+import io.varve.client.internal.Exceptions;
+import io.varve.client.internal.BufferWaitPolicy;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** What happens to a send when memory is taken. <i>Thread-safe.</i> */
+final class BufferBackpressure {
+    private final ProducerBuffer budget;
+    private final BufferWaitPolicy patience;
+    private volatile @Nullable ErrorDetails closedBy;
+
+    BufferBackpressure(ProducerBuffer budget, BufferWaitPolicy patience) {
+        this.budget = budget;
+        this.patience = patience;
+    }
+
+    /**
+     * Reserves, waiting if that is allowed here; returns why not.
+     *
+     * @param hurry has open batches sent: they hold memory, and may linger for longer than anybody waits
+     */
+    @Nullable
+    VarveException reserve(long bytes, Runnable hurry) {
+        ErrorDetails closed = closedBy;
+        if (closed != null) {
+            return Exceptions.of(closed);
+        }
+        if (bytes > budget.totalBytes()) {
+            return exhausted(
+                    "a batch needs " + bytes + " bytes of buffer memory, but the producer has only "
+                            + budget.totalBytes(),
+                    "increase bufferMemory");
+        }
+        boolean mayWait = patience.mayWait();
+        if (mayWait ? budget.tryReserve(bytes) : budget.take(bytes)) {
+            return null;
+        }
+        hurry.run();
+        if (!mayWait) {
+            return exhausted(
+                    taken(bytes),
+                    patience.longest().isZero()
+                            ? "send more slowly, increase bufferMemory, or let sends block with BufferFull.BLOCK"
+                            : "a send does not block inside a callback: send from another thread, or increase bufferMemory");
+        }
+        return await(bytes);
+    }
+
+    private @Nullable VarveException await(long bytes) {
+        try {
+            if (budget.reserveWithin(bytes, patience.longest().toNanos())) {
+                return null;
+            }
+        } catch (InterruptedException e) {
+            return ClientContext.interrupted("waiting for buffer memory");
+        }
+        ErrorDetails closed = closedBy;
+        return closed != null
+                ? Exceptions.of(closed)
+                : exhausted(
+                        taken(bytes) + ", and not enough became available within "
+                                + patience.longest().toMillis() + " ms",
+                        "send more slowly, or increase bufferMemory or maxBlock");
+    }
+
+    /** Nothing is taken any more: sends that wait, or come later, fail with this. */
+    void close(ErrorDetails why) {
+        if (closedBy == null) {
+            closedBy = why;
+        }
+        budget.close();
+    }
+
+    /** Why nothing is taken any more. */
+    ErrorDetails closedBy() {
+        ErrorDetails why = closedBy;
+        return why == null ? TopicBuffers.closed() : why;
+    }
+
+    private String taken(long bytes) {
+        return "a batch needs " + bytes + " bytes of buffer memory, but " + budget.usedBytes() + " of "
+                + budget.totalBytes() + " bytes are in use";
+    }
+
+    private VarveException exhausted(String message, String hint) {
+        return new BufferExhaustedException(new ErrorDetails(
+                ErrorCode.RESOURCE_EXHAUSTED,
+                "BUFFER_EXHAUSTED",
+                message,
+                hint,
+                true,
+                Outcome.NOT_APPLIED,
+                Map.of("limit", Long.toString(budget.totalBytes())),
+                null));
+    }
+}

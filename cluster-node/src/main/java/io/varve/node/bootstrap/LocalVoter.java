@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.bootstrap;
+
+import io.varve.metadata.ratis.RaftDirectory;
+import io.varve.metadata.ratis.RaftFormat;
+import io.varve.metadata.ratis.RaftSettings;
+import io.varve.metadata.ratis.RaftStartException;
+import io.varve.metadata.ratis.RaftStartException.Kind;
+import io.varve.metadata.ratis.RatisQuorum;
+import io.varve.metadata.ratis.VoterId;
+import io.varve.node.bootstrap.StartFailure.Reason;
+import io.varve.node.config.HostPort;
+import io.varve.node.config.NodeConfig;
+import io.varve.node.config.VoterAddress;
+import io.varve.node.control.VoterStartResponder;
+import io.varve.node.health.NodeHealth;
+import io.varve.node.logging.NodeLogging;
+import io.varve.node.quorum.KnownVoters;
+import io.varve.node.quorum.LeaderWatch;
+import io.varve.node.quorum.VoterRecovery;
+import io.varve.node.quorum.VoterRecovery.Decided;
+import io.varve.node.quorum.VoterStart;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This node's voter from the opening of its Raft directory to its end: it asks the others whether it may start, recovers what it
+ * has forgotten, and tells them that it lives. <i>Confined to the thread that starts and stops it.</i>
+ */
+final class LocalVoter {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LocalVoter.class);
+    private static final String COMPONENT = QuorumStep.COMPONENT;
+    private static final Duration LEADER_CHECK = Duration.ofSeconds(1);
+    private static final Duration RENEWAL = Duration.ofMinutes(1);
+    private static final long COMPLAIN_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final NodeConfig config;
+    private final AddressesStep addresses;
+    private final ThreadsStep threads;
+    private final DataDirectoryStep data;
+    private final PeerListenerStep peers;
+    private final NodeHealth health;
+    private final KnownVoters known;
+    private final BooleanSupplier stopWanted;
+    private long complainedNanos = System.nanoTime();
+    private @Nullable VoterStartResponder notes;
+    private @Nullable RatisQuorum quorum;
+    private @Nullable Runnable leaderWatchEnd;
+    private @Nullable Runnable renewalEnd;
+
+    /** @param stopWanted asked while other voters are waited for */
+    LocalVoter(
+            NodeConfig config,
+            AddressesStep addresses,
+            ThreadsStep threads,
+            DataDirectoryStep data,
+            PeerListenerStep peers,
+            NodeHealth health,
+            KnownVoters known,
+            BooleanSupplier stopWanted) {
+        this.config = config;
+        this.addresses = addresses;
+        this.threads = threads;
+        this.data = data;
+        this.peers = peers;
+        this.health = health;
+        this.known = known;
+        this.stopWanted = stopWanted;
+    }
+
+    /**
+     * Returns when it runs, which may take as long as others are away.
+     *
+     * @throws RaftStartException if it must not vote: NO_VOTE if the quorum goes on without it, DISK_LOST if it has only an empty
+     *     disk
+     */
+    RatisQuorum start() throws StartFailure, InterruptedException, IOException {
+        RaftSettings.Tuning tuning = RaftSettings.Tuning.DEFAULT;
+        RaftDirectory directory = RaftDirectory.open(
+                config.storage().raftDirectory(),
+                NodeFormat.raftIdentity(data.directory().identity()),
+                tuning.freeSpaceMinBytes());
+        VoterStart asking;
+        try {
+            requireVote(directory);
+            asking = askOthers(directory);
+        } catch (StartFailure | InterruptedException | IOException | RuntimeException e) {
+            directory.close();
+            throw e;
+        }
+        RatisQuorum started = RatisQuorum.start(settings(directory.format(), tuning), directory);
+        quorum = started;
+        renewalEnd = keepTelling(asking, started);
+        LeaderWatch watch =
+                new LeaderWatch(() -> started.leader().nodeId(), known::voters, health, COMPONENT, System::nanoTime);
+        leaderWatchEnd = threads.timer().every("monitoring the quorum leader", LEADER_CHECK, watch::run);
+        return started;
+    }
+
+    /** What it has applied itself, and what other nodes have told since. */
+    private void requireVote(RaftDirectory directory) {
+        var newest = known.decided().index() > directory.voters().index() ? known.decided() : directory.voters();
+        boolean joins = directory.format().joinedAs().isPresent() && !directory.isEstablished();
+        if (newest.isKnown() && !newest.contains(directory.voterName()) && !joins) {
+            throw new RaftStartException(
+                    Kind.NO_VOTE,
+                    "this node is no longer a voter of the metadata quorum",
+                    "to make it a voter again, use varve quorum add");
+        }
+    }
+
+    private VoterStart askOthers(RaftDirectory directory) throws StartFailure, InterruptedException, IOException {
+        VoterStartResponder answering = new VoterStartResponder(directory, threads.voterNotes());
+        notes = answering;
+        peers.listener().add(answering);
+        VoterStart asking = new VoterStart(directory, () -> voters(directory), peers.channels());
+        VoterStart.Outcome outcome = directory.isRebuilding()
+                ? VoterStart.Outcome.SET_BACK
+                : asking.await(stopWanted, missing -> waitingFor(missing, directory));
+        while (outcome == VoterStart.Outcome.SET_BACK) {
+            answering.setBack(true);
+            answering.setBack(!recover(directory, asking));
+            outcome = asking.await(stopWanted, missing -> waitingFor(missing, directory));
+        }
+        if (outcome == VoterStart.Outcome.STOPPED) {
+            throw stoppedWaiting();
+        }
+        health.clear(COMPONENT);
+        return asking;
+    }
+
+    /** As this voter's own log says; until it says anything, those that it was formatted for. */
+    private List<VoterAddress> voters(RaftDirectory directory) {
+        return known.addresses(directory.voters());
+    }
+
+    private List<VoterAddress> others(RaftDirectory directory) {
+        return voters(directory).stream()
+                .filter(voter -> voter.nodeId() != config.identity().id())
+                .toList();
+    }
+
+    /**
+     * If the directory is an older copy, the records beside it are as old, and may lack what was acknowledged since.
+     * Returns whether this voter now has what the others decided; if not, they never will without what it has.
+     */
+    private boolean recover(RaftDirectory directory, VoterStart asking)
+            throws StartFailure, InterruptedException, IOException {
+        List<VoterAddress> others = others(directory);
+        String message = ("this voter has lost committed metadata, probably because its raft directory %s was restored"
+                        + " from an older copy; it rejoins automatically once the other voters (%s) have elected a"
+                        + " leader without it")
+                .formatted(config.storage().raftDirectory(), names(others));
+        LOG.warn("{}", message);
+        health.report(COMPONENT, "VOTER_SET_BACK", message);
+        var recovery = new VoterRecovery(config.identity().id(), others, peers.channels(), asking);
+        data.epochs().store(0);
+        Optional<Decided> decided = recovery.await(stopWanted);
+        long life = Math.max(directory.life(), directory.laterLife());
+        if (decided.isPresent()) {
+            directory.rebuild(decided.get().image(), decided.get().voters(), life);
+            requireVote(directory);
+            LOG.info(
+                    "this voter rebuilt its metadata log from the other voters at entry {}",
+                    decided.get().image().index());
+            return true;
+        }
+        if (stopWanted.getAsBoolean()) {
+            throw stoppedWaiting();
+        }
+        LOG.warn("so many voters were restored from older copies that the others cannot form a majority; this"
+                + " voter rejoins with the log that it has, and metadata changes since the oldest copy may be"
+                + " lost");
+        directory.keep(life);
+        return false;
+    }
+
+    private static StartFailure stoppedWaiting() {
+        return new StartFailure(
+                Reason.QUORUM_UNAVAILABLE, "the node was stopped while it waited for the other voters", "");
+    }
+
+    private Runnable keepTelling(VoterStart telling, RatisQuorum voter) {
+        VoterStartResponder answering = notes;
+        Semaphore turn = new Semaphore(1); // one waits for a disk that hangs, not all threads
+        return threads.timer().every("sending this voter's liveness note", RENEWAL, () -> {
+            if (turn.tryAcquire()) {
+                threads.voterNotes().execute(() -> {
+                    try {
+                        if (answering != null) {
+                            answering.setBack(false); // by now those that were set back with this one know
+                        }
+                        renew(telling, voter);
+                    } finally {
+                        turn.release();
+                    }
+                });
+            }
+        });
+    }
+
+    private static void renew(VoterStart asking, RatisQuorum voter) {
+        try {
+            if (asking.renew()) {
+                voter.endAsSetBack();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (RaftStartException e) {
+            if (e.kind() == Kind.NO_VOTE) {
+                voter.endWithoutVote();
+            } else {
+                LOG.warn("the other voters rejected this voter's liveness note: {}", e.getMessage());
+            }
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("could not send this voter's liveness note to the other voters: {}", e.toString());
+        }
+    }
+
+    private static String names(List<VoterAddress> voters) {
+        return voters.stream().map(VoterAddress::toString).sorted().collect(Collectors.joining(", "));
+    }
+
+    private void waitingFor(List<VoterAddress> missing, RaftDirectory directory) {
+        requireVote(directory); // of those that it knows, nobody may be left to tell it
+        String message = "too few other voters have confirmed that this voter may start; waiting for " + names(missing);
+        health.report(COMPONENT, "WAITING_FOR_VOTERS", message);
+        long now = System.nanoTime();
+        if (now - complainedNanos > COMPLAIN_NANOS) {
+            complainedNanos = now;
+            LOG.info("{}", message);
+        }
+    }
+
+    /** Those of the formation are told to the first start only. */
+    private RaftSettings settings(RaftFormat format, RaftSettings.Tuning tuning) {
+        HostPort bind = addresses.raft();
+        List<RaftSettings.Voter> voters = new ArrayList<>();
+        for (VoterId voter : format.voters()) {
+            addresses
+                    .quorum()
+                    .voter(voter.nodeId())
+                    .map(VoterAddress::raft)
+                    .ifPresent(raft -> voters.add(
+                            new RaftSettings.Voter(voter.nodeId(), voter.directoryId(), raft.host(), raft.port())));
+        }
+        return new RaftSettings(
+                format.identity(),
+                config.storage().raftDirectory(),
+                bind.host(),
+                bind.port(),
+                voters,
+                tuning,
+                Optional.of(peers.raftTls()));
+    }
+
+    Optional<RatisQuorum> quorum() {
+        return Optional.ofNullable(quorum);
+    }
+
+    void stop() {
+        if (renewalEnd != null) {
+            renewalEnd.run();
+        }
+        if (notes != null) {
+            notes.close();
+        }
+        if (leaderWatchEnd != null) {
+            leaderWatchEnd.run();
+        }
+        if (quorum != null) {
+            NodeLogging.quietRaftRequests();
+            quorum.close();
+        }
+        health.clear(COMPONENT);
+    }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.partition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.metadata.image.ReplicaId;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class ReplicaDeletionsTest {
+
+    private static final ReplicaId REPLICA = new ReplicaId(new UUID(1, 2), 3);
+
+    private final Deque<Runnable> disk = new ArrayDeque<>();
+    private final List<String> done = new ArrayList<>();
+    private final ReplicaDeletions departures = new ReplicaDeletions(disk::add);
+
+    private void drain() {
+        for (Runnable task = disk.poll(); task != null; task = disk.poll()) {
+            task.run();
+        }
+    }
+
+    @Test
+    void shouldDeleteOneLifeAfterTheOther() {
+        CompletableFuture<Void> first = new CompletableFuture<>();
+        departures.begin(REPLICA, "t-3", first, () -> done.add("first"));
+        departures.begin(REPLICA, "t-3", CompletableFuture.completedFuture(null), () -> done.add("second"));
+        drain();
+        assertThat(done).as("somebody still uses its files").isEmpty();
+        assertThat(departures.isOver(REPLICA)).isFalse();
+        first.complete(null);
+        drain();
+        assertThat(done).containsExactly("first", "second");
+        assertThat(departures.isOver(REPLICA)).isTrue();
+    }
+
+    @Test
+    void shouldTryAgainWhenTheDiskWasFull() {
+        boolean[] full = {true};
+        departures.begin(REPLICA, "t-3", CompletableFuture.completedFuture(null), () -> {
+            if (full[0]) {
+                throw new LogException(Kind.DISK_FULL, "no room for a word");
+            }
+            done.add("deleted");
+        });
+        drain();
+        departures.look();
+        drain();
+        assertThat(departures.isOver(REPLICA)).isFalse();
+        full[0] = false;
+        departures.look();
+        drain();
+        assertThat(done).containsExactly("deleted");
+        assertThat(departures.areOver()).isTrue();
+    }
+
+    @Test
+    void shouldNotTryAgainWhatTheDiskRefusesForGood() {
+        departures.begin(REPLICA, "t-3", CompletableFuture.completedFuture(null), () -> {
+            done.add("tried");
+            throw new LogException(Kind.IO, "broken");
+        });
+        drain();
+        departures.look();
+        drain();
+        assertThat(done).containsExactly("tried");
+        assertThat(departures.areOver()).isTrue();
+        assertThat(departures.isOver(REPLICA))
+                .as("may be made anew of the old files")
+                .isFalse();
+    }
+}
