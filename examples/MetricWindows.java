@@ -76,7 +76,8 @@ public class MetricWindows {
             try (streams) {
                 streams.start();
                 if (!emitted.await(2, TimeUnit.MINUTES)) {
-                    throw new IllegalStateException("Streams is " + streams.state() + " and has not emitted all windows");
+                    throw new IllegalStateException(
+                            "Streams is " + streams.state() + " and has not emitted all windows");
                 }
             }
             streams.cleanUp();

@@ -228,7 +228,8 @@ public final class ConnectionOptions implements ConnectionMixin {
 
     private void findNode(VarveClient client, Console console) {
         String places = bootstrap(console);
-        boolean patient = timeout != null || TimeoutVariable.ofEnvironment(console).isPresent();
+        boolean patient =
+                timeout != null || TimeoutVariable.ofEnvironment(console).isPresent();
         CompletableFuture<?> answer = client.admin().serverInfo();
         CompletableFuture<String> hopeless =
                 patient ? new CompletableFuture<>() : Reachability.watch(places, answer::isDone);

@@ -68,7 +68,8 @@ class ProducerTest {
     void shouldCopyAReusedArrayEvenBeforeThePartitionsAreKnown() {
         node.createTopic("t", 1);
         byte[] reused = new byte[1];
-        try (Producer<byte[], byte[]> p = client.producer(Serde.bytes(), Serde.bytes()).build()) {
+        try (Producer<byte[], byte[]> p =
+                client.producer(Serde.bytes(), Serde.bytes()).build()) {
             for (reused[0] = 'a'; reused[0] <= 'c'; reused[0]++) {
                 p.send(ProducerRecord.of("t", reused));
             }

@@ -21,7 +21,8 @@ record InitialVoter(int nodeId, HostPort address, UUID directoryId) {
     private static final Set<Integer> SIZES = Set.of(1, 3, 5);
 
     /** What the option and {@code --standalone} say together. */
-    static InitialVoterSpec formation(@Nullable String option, boolean standalone, QuorumConfig quorum) throws StartFailure {
+    static InitialVoterSpec formation(@Nullable String option, boolean standalone, QuorumConfig quorum)
+            throws StartFailure {
         if (standalone && option != null) {
             throw usage("use either --standalone or --initial-voters, not both");
         }

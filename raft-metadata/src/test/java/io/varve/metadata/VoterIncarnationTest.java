@@ -24,7 +24,8 @@ class VoterIncarnationTest {
 
         assertThat(VoterIncarnation.isOlderCopy(second, first, again)).isTrue();
         assertThat(VoterIncarnation.isOlderCopy(third, first, again)).isTrue();
-        assertThat(VoterIncarnation.isOlderCopy(first, VoterIncarnation.NONE, VoterIncarnation.after(VoterIncarnation.NONE, 8)))
+        assertThat(VoterIncarnation.isOlderCopy(
+                        first, VoterIncarnation.NONE, VoterIncarnation.after(VoterIncarnation.NONE, 8)))
                 .isTrue();
     }
 
@@ -32,7 +33,8 @@ class VoterIncarnationTest {
     void shouldBelieveADirectoryThatKnowsAsMuchOrMoreThanWasNoted() {
         assertThat(VoterIncarnation.isOlderCopy(second, second, third)).isFalse();
         assertThat(VoterIncarnation.isOlderCopy(first, second, third)).isFalse();
-        assertThat(VoterIncarnation.isOlderCopy(VoterIncarnation.NONE, VoterIncarnation.NONE, first)).isFalse();
+        assertThat(VoterIncarnation.isOlderCopy(VoterIncarnation.NONE, VoterIncarnation.NONE, first))
+                .isFalse();
     }
 
     @Test

@@ -3,8 +3,8 @@ package io.varve.storage;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.varve.record.BatchHeader;
 import io.varve.record.BatchFilter;
+import io.varve.record.BatchHeader;
 import io.varve.record.BatchTimes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

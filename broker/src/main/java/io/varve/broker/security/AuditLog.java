@@ -60,8 +60,7 @@ public final class AuditLog {
         write(line);
     }
 
-    private static Map<String, Object> line(
-            String event, Caller by, AccessRequest question, Optional<AclEntry> rule) {
+    private static Map<String, Object> line(String event, Caller by, AccessRequest question, Optional<AclEntry> rule) {
         Map<String, Object> line = line(event, by);
         line.put("operation", AclText.of(question.operation()));
         line.put("resource", AclText.of(question.resource()));

@@ -3,8 +3,8 @@ package io.varve.broker.security;
 
 import io.varve.loop.BoundedPool;
 import io.varve.metadata.access.ClientPrincipal;
-import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.ScramMechanism;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.UserImage;
 import io.varve.metadata.access.Verifier;

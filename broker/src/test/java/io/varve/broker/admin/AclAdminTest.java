@@ -47,8 +47,7 @@ class AclAdminTest {
 
     @Test
     void shouldRemoveTheAclWhoseAddressIsWrittenSoAndNotItsNormalForm() {
-        var mapped =
-                new AclEntry("User:a", "0:0:0:0:0:ffff:a00:1", RESOURCE_TOPIC, "t", false, OPERATION_READ, false);
+        var mapped = new AclEntry("User:a", "0:0:0:0:0:ffff:a00:1", RESOURCE_TOPIC, "t", false, OPERATION_READ, false);
         var plain = new AclEntry("User:a", "10.0.0.1", RESOURCE_TOPIC, "t", false, OPERATION_READ, false);
         node.image.plus(new RuleRecord(mapped)).plus(new RuleRecord(plain));
 

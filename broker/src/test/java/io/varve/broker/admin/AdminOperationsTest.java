@@ -84,8 +84,8 @@ class AdminOperationsTest {
     @Test
     void shouldAuditASecurityChangeThatIsAppliedAfterItsCallersTimeWasUp() {
         node.commandGate = new CompletableFuture<>();
-        var acl = new AclEntry(
-                "User:app", "*", Resource.RESOURCE_TOPIC, "orders", false, Operation.OPERATION_READ, true);
+        var acl =
+                new AclEntry("User:app", "*", Resource.RESOURCE_TOPIC, "orders", false, Operation.OPERATION_READ, true);
         var change = admin.security()
                 .aclChanges(Caller.cluster().during("CreateAcls", "", Duration.ZERO))
                 .submit(new CommandBody.ChangeRules(List.of(acl), List.of()));

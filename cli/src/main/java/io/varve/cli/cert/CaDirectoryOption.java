@@ -21,7 +21,8 @@ final class CaDirectoryOption {
         if (!authority.hasKeyIdentifier()) {
             console.err()
                     .println(
-                            "warning: " + directory.resolve(CertificateAuthority.CERTIFICATE) + " has no key identifier, so strict"
+                            "warning: " + directory.resolve(CertificateAuthority.CERTIFICATE)
+                                    + " has no key identifier, so strict"
                                     + " clients such as Python 3.13 refuse what it signs; see \"Replace the CA\" in docs/security.md");
         }
         return authority;

@@ -57,8 +57,8 @@ final class CertRequest implements Callable<Integer> {
                             : "--names is only for nodes, and " + who + " is not a node id",
                     "for example: varve cert request 3 --names db3,10.0.0.3, or varve cert request billing");
         }
-        Path request =
-                CertificateAuthority.request(isNode ? Subject.node(Integer.parseInt(who), names) : Subject.client(who), directory);
+        Path request = CertificateAuthority.request(
+                isNode ? Subject.node(Integer.parseInt(who), names) : Subject.client(who), directory);
         console.println("copy " + request
                 + " to the machine that has ca.key, and sign it with varve cert sign; keep tls.key here");
         return ExitStatus.OK.code();

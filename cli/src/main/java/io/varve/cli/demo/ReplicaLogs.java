@@ -19,7 +19,8 @@ final class ReplicaLogs {
     private ReplicaLogs() {}
 
     /** Every record in a node's log files of the topic, by a process of the node's own program. */
-    static ObservedRecords read(TemporaryCluster cluster, int node, String topicId, SentRecords ledger) throws IOException {
+    static ObservedRecords read(TemporaryCluster cluster, int node, String topicId, SentRecords ledger)
+            throws IOException {
         ObservedRecords sightings = new ObservedRecords(ledger.records(), ledger.partitionCount());
         Process dump = cluster.dumpRecords(node, topicId);
         try (BufferedReader lines = dump.inputReader(StandardCharsets.UTF_8)) {

@@ -4,8 +4,8 @@ package io.varve.cli.local;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.Units;
 import io.varve.cli.TimeoutVariable;
+import io.varve.cli.Units;
 import io.varve.cli.profile.Profiles;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -104,7 +104,8 @@ final class LocalUp implements Callable<Integer> {
                                 + "; it now uses the files in this directory");
             }
             secure(local);
-            up = new ClusterStart(there, local, launcher, console).run(TimeoutVariable.orAtLeast(LIMIT, timeout, console));
+            up = new ClusterStart(there, local, launcher, console)
+                    .run(TimeoutVariable.orAtLeast(LIMIT, timeout, console));
         }
         tellTheWayIn(up, new LocalSecurity(local));
         return ExitStatus.OK.code();

@@ -35,7 +35,8 @@ public final class NodeFormat {
      *     INCONSISTENT_NODE_ID if they were formatted as something else
      */
     public static DirectoryIdentity format(
-            NodeConfig config, Optional<UUID> clusterId, InitialVoterSpec formation, boolean again) throws StartFailure {
+            NodeConfig config, Optional<UUID> clusterId, InitialVoterSpec formation, boolean again)
+            throws StartFailure {
         Path directory = config.storage().directory();
         try {
             Optional<DirectoryIdentity> existing = identify(directory);

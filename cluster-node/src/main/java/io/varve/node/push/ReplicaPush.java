@@ -44,7 +44,11 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
     private boolean closed; // guarded by this
 
     public ReplicaPush(
-            NodeIdentity self, PushDependencies world, PushSettings settings, InSyncRequests inSync, PeerTransport transport) {
+            NodeIdentity self,
+            PushDependencies world,
+            PushSettings settings,
+            InSyncRequests inSync,
+            PeerTransport transport) {
         this(self, world, settings, inSync, transport, node -> unlikeOthers(settings.link()));
     }
 

@@ -299,7 +299,10 @@ class ClusterNodeTest {
         var again = catchThrowableOfType(
                 StartFailure.class,
                 () -> NodeFormat.format(
-                        TestNode.config(dir.resolve("own")), Optional.of(Uuids.random()), InitialVoterSpec.derived(), true));
+                        TestNode.config(dir.resolve("own")),
+                        Optional.of(Uuids.random()),
+                        InitialVoterSpec.derived(),
+                        true));
         assertThat(again.reason()).isEqualTo(Reason.INCONSISTENT_CLUSTER_ID);
     }
 

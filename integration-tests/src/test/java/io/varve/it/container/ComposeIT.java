@@ -175,7 +175,8 @@ class ComposeIT {
             assertThat(compose.logs("varve-2")).contains("varve quorum replace 2");
             acknowledged.addAll(Records.produce(client, "amnesia", 60));
 
-            assertThat(compose.varve("varve-1", "quorum", "replace", "2", "-y")).contains("the metadata quorum consists of nodes 1, 2, 3");
+            assertThat(compose.varve("varve-1", "quorum", "replace", "2", "-y"))
+                    .contains("the metadata quorum consists of nodes 1, 2, 3");
             compose.awaitHealthy(ComposeCluster.NODES.toArray(String[]::new));
             acknowledged.addAll(Records.produce(client, "amnesia", 60));
 

@@ -113,7 +113,8 @@ public final class AclIndex {
     }
 
     private static boolean isFor(AclEntry rule, ClientPrincipal who) {
-        return (rule.principal().equals(who.principal()) || rule.principal().equals(ClientPrincipal.USER + AclEntry.ANY))
+        return (rule.principal().equals(who.principal())
+                        || rule.principal().equals(ClientPrincipal.USER + AclEntry.ANY))
                 && (rule.host().equals(AclEntry.ANY) || rule.host().equals(who.host()));
     }
 

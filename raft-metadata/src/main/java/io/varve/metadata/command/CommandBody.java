@@ -3,8 +3,8 @@ package io.varve.metadata.command;
 
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AclEntry;
-import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.ScramMechanism;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.Verifier;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.Endpoint;

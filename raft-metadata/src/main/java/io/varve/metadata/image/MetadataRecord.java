@@ -3,8 +3,8 @@ package io.varve.metadata.image;
 
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AclEntry;
-import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.Quota;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.UserImage;
 import io.varve.storage.Durability;

@@ -70,7 +70,8 @@ public final class RaftDirectory implements Closeable {
         OLDER_COPY
     }
 
-    private RaftDirectory(Path directory, RaftFormat format, VoterSet voters, KnownIncarnations standings, FileChannel lock) {
+    private RaftDirectory(
+            Path directory, RaftFormat format, VoterSet voters, KnownIncarnations standings, FileChannel lock) {
         this.voters = voters;
         this.directory = directory;
         this.identity = format.identity();
@@ -264,7 +265,9 @@ public final class RaftDirectory implements Closeable {
         int all = voters.isKnown() ? voters.voters().size() : format.voters().size();
         // One that joins is new to everybody, and counts from then on.
         boolean joins = voters.isKnown() && !voters.contains(voterName());
-        return format.joinedAs().isPresent() || wasNoted() ? (joins ? all + 1 : all) / 2 : KnownIncarnations.needed(all);
+        return format.joinedAs().isPresent() || wasNoted()
+                ? (joins ? all + 1 : all) / 2
+                : KnownIncarnations.needed(all);
     }
 
     private boolean wasNoted() {

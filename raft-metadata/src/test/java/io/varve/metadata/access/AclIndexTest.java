@@ -110,8 +110,7 @@ class AclIndexTest {
         for (String covering : List.of("a", "ab")) {
             var deny = new AclEntry(
                     "User:*", "*", Resource.RESOURCE_TOPIC, covering, true, Operation.OPERATION_ALL, false);
-            assertThat(new AclIndex(image.plus(deny))
-                            .mayToAny(who, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC))
+            assertThat(new AclIndex(image.plus(deny)).mayToAny(who, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC))
                     .as(covering)
                     .isFalse();
         }
@@ -123,11 +122,16 @@ class AclIndexTest {
         var image = SecurityImage.EMPTY.plus(deny).plus(new UserImage("root", true, List.of(), 1));
         var rules = new AclIndex(image);
         for (String who : List.of("User:root", ClientPrincipal.OWNER, ClientPrincipal.CLUSTER)) {
-            assertThat(rules.decide(new ClientPrincipal(who, ""), Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "t")
+            assertThat(rules.decide(
+                                    new ClientPrincipal(who, ""),
+                                    Operation.OPERATION_READ,
+                                    Resource.RESOURCE_TOPIC,
+                                    "t")
                             .isAllowed())
                     .isTrue();
         }
-        assertThat(rules.decide(new ClientPrincipal("User:a", ""), Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "t"))
+        assertThat(rules.decide(
+                        new ClientPrincipal("User:a", ""), Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "t"))
                 .isEqualTo(new AclIndex.Decision(false, java.util.Optional.of(deny)));
     }
 }

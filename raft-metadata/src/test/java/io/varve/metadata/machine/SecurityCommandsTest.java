@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.ClientPrincipal;
-import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.ScramMechanism;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.Verifier;
 import io.varve.metadata.command.CommandBody.ChangeRules;
@@ -72,8 +72,7 @@ class SecurityCommandsTest {
     }
 
     private static AclEntry rule(String who, String topic) {
-        return new AclEntry(
-                "User:" + who, "*", Resource.RESOURCE_TOPIC, topic, false, Operation.OPERATION_READ, true);
+        return new AclEntry("User:" + who, "*", Resource.RESOURCE_TOPIC, topic, false, Operation.OPERATION_READ, true);
     }
 
     @Test
@@ -103,7 +102,9 @@ class SecurityCommandsTest {
                 verifier(ScramMechanism.SHA_256, 16385, 32),
                 verifier(ScramMechanism.SHA_256, 4096, 64),
                 verifier(ScramMechanism.SHA_512, 4096, 32))) {
-            assertThat(as(ClientPrincipal.OWNER, new SetUser("a", Optional.empty(), List.of(bad), Set.of(), false, false)))
+            assertThat(as(
+                            ClientPrincipal.OWNER,
+                            new SetUser("a", Optional.empty(), List.of(bad), Set.of(), false, false)))
                     .isEqualTo(ErrorReason.ERROR_REASON_UNACCEPTABLE_CREDENTIAL);
         }
         var prefixOfAnything =
@@ -154,7 +155,9 @@ class SecurityCommandsTest {
         assertThat(as(ClientPrincipal.OWNER, new ChangeRules(most, List.of()))).isEqualTo(DONE);
         assertThat(as(ClientPrincipal.OWNER, new ChangeRules(List.of(rule("alice", "one more")), List.of())))
                 .isEqualTo(ErrorReason.ERROR_REASON_POLICY_VIOLATION);
-        assertThat(as(ClientPrincipal.OWNER, new ChangeRules(List.of(rule("alice", "one more")), List.of(rule("alice", "t1")))))
+        assertThat(as(
+                        ClientPrincipal.OWNER,
+                        new ChangeRules(List.of(rule("alice", "one more")), List.of(rule("alice", "t1")))))
                 .isEqualTo(DONE);
     }
 
@@ -182,7 +185,11 @@ class SecurityCommandsTest {
             int refused = 0;
             for (int i = 1; i <= 100; i++) {
                 byte[] command = CommandCodec.encode(new MetadataCommand(
-                        0, Optional.empty(), 0, random.nextInt(4) == 0 ? "User:a" : ClientPrincipal.OWNER, any(random)));
+                        0,
+                        Optional.empty(),
+                        0,
+                        random.nextInt(4) == 0 ? "User:a" : ClientPrincipal.OWNER,
+                        any(random)));
                 var context = new ApplyContext(i, 1);
                 var applied = machine.apply(image, context, command);
                 refused += applied.result().rejection().isPresent() ? 1 : 0;
@@ -235,7 +242,8 @@ class SecurityCommandsTest {
     @Test
     void shouldLetOnlySuperUsersRevoke() { // S1
         assertThat(as("User:a", new RevokeCertificate("ab"))).isEqualTo(REFUSED);
-        assertThat(as(ClientPrincipal.OWNER, new RevokeCertificate("0AB"))).isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
+        assertThat(as(ClientPrincipal.OWNER, new RevokeCertificate("0AB")))
+                .isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
         assertThat(as(ClientPrincipal.OWNER, new RevokeCertificate("ab"))).isEqualTo(DONE);
         assertThat(security().revoked()).containsExactly("ab");
     }

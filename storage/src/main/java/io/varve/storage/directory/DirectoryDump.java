@@ -43,7 +43,8 @@ public final class DirectoryDump {
         void visit(ByteBuffer batch) throws IOException;
     }
 
-    private DirectoryDump(FileStore files, Map<LogId, Checkpoint> checkpoints, Function<LogId, List<JournaledBatch>> journal) {
+    private DirectoryDump(
+            FileStore files, Map<LogId, Checkpoint> checkpoints, Function<LogId, List<JournaledBatch>> journal) {
         this.files = files;
         this.checkpoints = checkpoints;
         this.journal = journal;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
-import io.varve.record.BatchHeader;
 import io.varve.record.BatchFilter;
+import io.varve.record.BatchHeader;
 import io.varve.record.BatchTimes;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;

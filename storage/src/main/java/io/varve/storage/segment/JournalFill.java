@@ -34,7 +34,8 @@ final class JournalFill {
      * @param pieces all that the journal has of the log, in order
      * @param chainRebuilt from what the log's own files hold: the journal's batches may be of later epochs
      */
-    JournalFill(FileStore files, List<JournaledBatch> pieces, int maxBatchBytes, EpochChain chain, boolean chainRebuilt) {
+    JournalFill(
+            FileStore files, List<JournaledBatch> pieces, int maxBatchBytes, EpochChain chain, boolean chainRebuilt) {
         this.files = files;
         this.pieces = pieces;
         this.maxBatchBytes = maxBatchBytes;

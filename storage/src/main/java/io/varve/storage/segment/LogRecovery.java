@@ -174,7 +174,8 @@ final class LogRecovery {
                 throw new DamagedLogException(
                         logStart, "the log has no segment, but it was durable up to offset " + durableEnd);
             }
-            for (JournaledBatch piece : home.journal().found(id)) { // the name of a segment is durable before its first batch
+            for (JournaledBatch piece :
+                    home.journal().found(id)) { // the name of a segment is durable before its first batch
                 if (piece.baseOffset() >= logStart) {
                     throw new DamagedLogException(
                             logStart, "the log has no segment, but the journal has offset " + piece.baseOffset());

@@ -6,9 +6,9 @@ import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
 import io.varve.client.VarveException;
 import io.varve.client.errors.BufferExhaustedException;
+import io.varve.client.internal.BufferWaitPolicy;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Exceptions;
-import io.varve.client.internal.BufferWaitPolicy;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

@@ -51,7 +51,9 @@ public final class KafkaMachines {
         p.put(GroupCoordinatorConfig.CONSUMER_GROUP_MIN_HEARTBEAT_INTERVAL_MS_CONFIG, heartbeat);
         p.put(GroupCoordinatorConfig.CONSUMER_GROUP_MAX_SIZE_CONFIG, settings.membersMax());
         p.put(GroupCoordinatorConfig.GROUP_MAX_SIZE_CONFIG, settings.membersMax());
-        p.put(GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNORS_CONFIG, List.of(ShrinkSafeUniformAssignor.class.getName(), "range"));
+        p.put(
+                GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNORS_CONFIG,
+                List.of(ShrinkSafeUniformAssignor.class.getName(), "range"));
         // An assignment is made at once, and by the operation that asks for it.
         p.put(GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0);
         p.put(GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNOR_OFFLOAD_ENABLE_CONFIG, false);

@@ -33,7 +33,8 @@ public final class ShrinkSafeUniformAssignor extends UniformAssignor {
         @Override
         public MemberAssignment memberAssignment(String memberId) {
             MemberAssignment previous = group.memberAssignment(memberId);
-            if (previous.partitions().entrySet().stream().noneMatch(topic -> hasShrunk(topic.getKey(), topic.getValue()))) {
+            if (previous.partitions().entrySet().stream()
+                    .noneMatch(topic -> hasShrunk(topic.getKey(), topic.getValue()))) {
                 return previous;
             }
             Map<Uuid, Set<Integer>> existing = new HashMap<>();

@@ -95,7 +95,9 @@ final class VoterDisk {
         return copy == null
                 || stored == commits
                 || VoterIncarnation.isOlderCopy(
-                        noted.getOrDefault(other.voter, VoterIncarnation.NONE), copy.admittedLife, VoterIncarnation.NONE);
+                        noted.getOrDefault(other.voter, VoterIncarnation.NONE),
+                        copy.admittedLife,
+                        VoterIncarnation.NONE);
     }
 
     void restore() {

@@ -4,8 +4,8 @@ package io.varve.simulation.node;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.ClientPrincipal;
-import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.ScramMechanism;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.Verifier;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.ChangeRules;
@@ -91,7 +91,8 @@ final class AccessTraffic {
             case 3 -> new DeleteUser(name, false);
             case 4, 5 -> new ChangeRules(rule, List.of());
             case 6 -> new ChangeRules(List.of(), rule);
-            case 7 -> new SetQuota(ClientPrincipal.USER + name, OptionalLong.of(random.nextInt(3)), OptionalLong.empty());
+            case 7 ->
+                new SetQuota(ClientPrincipal.USER + name, OptionalLong.of(random.nextInt(3)), OptionalLong.empty());
             default -> new RevokeCertificate(Integer.toString(1 + random.nextInt(9)));
         };
     }

@@ -144,8 +144,7 @@ public record AclRequests(Broker broker) {
                             one.operation(),
                             one.permissionType())));
         }
-        List<AclEntry> removed =
-                found.stream().flatMap(List::stream).distinct().toList();
+        List<AclEntry> removed = found.stream().flatMap(List::stream).distinct().toList();
         call.answer(changes.submit(new ChangeRules(List.of(), removed)).handle((done, failure) -> {
             Errors error = failure == null ? Errors.NONE : Codes.error(failure);
             return new DeleteAclsResponseData()

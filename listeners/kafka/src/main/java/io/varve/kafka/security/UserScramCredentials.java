@@ -6,8 +6,8 @@ import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
-import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.ScramMechanism;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.UserImage;
 import io.varve.metadata.access.Verifier;
 import io.varve.metadata.command.CommandBody.SetUser;
@@ -121,6 +121,10 @@ public record UserScramCredentials(Broker broker) {
         ScramMechanism mechanism = mechanism(one.mechanism());
         PasswordKeys keys = PasswordKeys.ofSalted(mechanism.digest(), one.saltedPassword());
         return new Verifier(
-                mechanism, SecretBytes.of(one.salt()), one.iterations(), SecretBytes.of(keys.stored()), SecretBytes.of(keys.server()));
+                mechanism,
+                SecretBytes.of(one.salt()),
+                one.iterations(),
+                SecretBytes.of(keys.stored()),
+                SecretBytes.of(keys.server()));
     }
 }
