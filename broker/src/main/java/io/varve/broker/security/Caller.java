@@ -209,10 +209,14 @@ public final class Caller {
         String subject = resource == Resource.RESOURCE_CLUSTER ? "the cluster" : AclText.of(resource) + " " + name;
         String thing = resource == Resource.RESOURCE_CLUSTER ? "cluster" : AclText.of(resource) + ":" + name;
         String user = AclWords.shell(AclWords.name(principal()));
+        // WRITE on any topic implies idempotent writes, and a producer needs it anyway.
+        String missing = operation == Operation.OPERATION_IDEMPOTENT_WRITE
+                ? "write topic:TOPIC"
+                : AclText.of(operation) + " " + AclWords.shell(thing);
         return ErrorReasons.error(
                 reason(resource),
                 principal() + " may not " + AclText.of(operation) + " " + subject,
-                "varve acl allow " + user + " " + AclText.of(operation) + " " + AclWords.shell(thing),
+                "varve acl allow " + user + " " + missing,
                 Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("principal", principal(), "operation", AclText.of(operation), "resource", thing));
     }

@@ -126,6 +126,9 @@ public final class ProducerCore {
         alarm.at(identity.refused(now));
         for (PartitionQueue queue : queues) {
             queue.lastError = error;
+            if (Reasons.isHopeless(error) && closedBy == null) {
+                outcomes.giveUp(queue, error);
+            }
         }
     }
 

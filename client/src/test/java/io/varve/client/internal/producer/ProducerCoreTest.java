@@ -90,6 +90,21 @@ class ProducerCoreTest {
     }
 
     @Test
+    void shouldFailAtOnceWhenItIsNotAuthorizedToGetAnId() {
+        batch(0, 1);
+        metadata(1, 1);
+        ready(1);
+        String reason = "CLUSTER_AUTHORIZATION_FAILED";
+
+        core.producerIdFailed(
+                new ErrorDetails(
+                        ErrorCode.PERMISSION_DENIED, reason, reason, "", false, Outcome.NOT_APPLIED, Map.of(), null),
+                now);
+
+        assertThat(port.told).containsExactly("failed NOT_APPLIED " + reason);
+    }
+
+    @Test
     void shouldAskForAnIdAgainAlsoIfSomethingElseIsDueBeforeThat() {
         batch(0, 1);
         metadata(1, 1);
