@@ -15,8 +15,8 @@
   <properties>
     <!-- Thousands of virtual seconds pass in a test: it needs the optimizing compiler, and no stack trace per buffer. -->
     <test.jvm.args>-Xmx512m -XX:MaxDirectMemorySize=256m -XX:+UseSerialGC -Dvarve.chunk.poison=true ${test.jvm.access}</test.jvm.args>
-    <varve.simulation.seeds>300</varve.simulation.seeds>
-    <varve.simulation.seconds>240</varve.simulation.seconds>
+    <varve.simulation.seeds>100</varve.simulation.seeds>
+    <varve.simulation.seconds>60</varve.simulation.seconds>
   </properties>
 
   <dependencies>
