@@ -68,7 +68,7 @@ final class Explanations {
         String state = switch (NodeListings.status(broker)) {
             case NODE_STATUS_ALIVE -> cluster.isMissing(id) ? "is not serving" : "is alive";
             case NODE_STATUS_SHUTTING_DOWN -> "is shutting down";
-            case NODE_STATUS_DIRECTORY_OFFLINE -> "is fenced: its data directory failed";
+            case NODE_STATUS_DIRECTORY_OFFLINE -> "is fenced: its storage directory failed";
             default -> "is fenced";
         };
         List<ClusterProblem> problems = new ArrayList<>(about(id, health.getProblemsList()));

@@ -209,7 +209,7 @@ final class HealthCheck {
             next = cluster.isStale() ? RESTORE_QUORUM : "if the startup does not finish, check the node's log";
         } else if (broker.liveness().directoryOffline()) {
             reason = "KAFKA_STORAGE_ERROR";
-            what = " took its data directory offline after a failure"
+            what = " took its storage directory offline after a failure"
                     + (report.hasDisk() ? "; " + report.getDisk().getMessage() : "");
             next = "repair or replace its disk, then start it again";
         } else if (broker.liveness().shuttingDown()) {
@@ -310,7 +310,7 @@ final class HealthCheck {
             addProblem(
                     "LEADER_NOT_AVAILABLE",
                     "",
-                    counts.getOffline() + " partitions have no leader and can neither be read nor written",
+                    partitionsHave(counts.getOffline()) + " no leader and can neither be read nor written",
                     since,
                     counts.getOffline(),
                     cluster.isStale() ? offlineStep : offlineStep + "; `varve partition list --offline` lists them");
@@ -319,7 +319,7 @@ final class HealthCheck {
             addProblem(
                     "NOT_ENOUGH_REPLICAS",
                     "",
-                    counts.getUnderMinIsr() + " partitions have fewer in-sync replicas than min.insync.replicas",
+                    partitionsHave(counts.getUnderMinIsr()) + " fewer in-sync replicas than min.insync.replicas",
                     since,
                     counts.getUnderMinIsr(),
                     "writes with acks=all are blocked; " + replicaStep("--under-min-isr"));
@@ -328,11 +328,15 @@ final class HealthCheck {
             addProblem(
                     "UNDER_REPLICATED",
                     "",
-                    counts.getUnderReplicated() + " partitions have replicas that are out of sync",
+                    partitionsHave(counts.getUnderReplicated()) + " replicas that are out of sync",
                     since,
                     counts.getUnderReplicated(),
                     replicaStep("--under-replicated"));
         }
+    }
+
+    private static String partitionsHave(int count) {
+        return count + (count == 1 ? " partition has" : " partitions have");
     }
 
     private String replicaStep(String filter) {

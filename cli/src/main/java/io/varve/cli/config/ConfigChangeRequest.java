@@ -86,6 +86,6 @@ public record ConfigChangeRequest(List<String> topics, Map<String, String> set, 
                 config.getName(),
                 config.getBefore(),
                 config.getAfter() + (isDefault ? " (default)" : ""),
-                same ? "unchanged" : config.getTakesEffect());
+                same ? "it was so before" : config.getTakesEffect());
     }
 }

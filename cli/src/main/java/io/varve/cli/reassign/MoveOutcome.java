@@ -63,7 +63,7 @@ record MoveOutcome(List<PartitionReassignment> requested, List<ReassignmentResul
     String afterCancel() {
         long cancelled = started().size();
         return results.isEmpty()
-                ? "no reassignment is in progress"
+                ? "no replica is on its way"
                 : count(cancelled, "reassignment") + " cancelled" + others();
     }
 

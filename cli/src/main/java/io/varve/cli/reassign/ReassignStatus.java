@@ -63,7 +63,7 @@ final class ReassignStatus implements Callable<Integer> {
 
     static String render(List<ReassignmentListing> moves) {
         if (moves.isEmpty()) {
-            return "no reassignment is in progress\n";
+            return "no replica is on its way\n";
         }
         Table table = new Table(
                 "TOPIC", ">PARTITION", "FROM", "TO", ">DONE", ">LEFT", ">RATE", ">LIMIT", ">TIME LEFT", "WAITS FOR");

@@ -71,7 +71,7 @@ public final class ReplicationMetrics implements MultiCollector {
         gauge(
                 registry,
                 "varve.partitions.under.min.isr",
-                "Partitions led by this node whose ISR is smaller than min.insync.replicas, so that writes with acks=all wait.",
+                "Partitions led by this node whose ISR is smaller than min.insync.replicas, so that writes with acks=all are refused.",
                 () -> count(p -> leads(p) && p.isr().size() < p.effectiveMinIsr()));
         gauge(
                 registry,

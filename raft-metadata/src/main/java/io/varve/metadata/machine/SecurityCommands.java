@@ -120,7 +120,7 @@ public final class SecurityCommands {
             return new Done();
         }
         if (before.equals(Quota.NONE) && quotas.size() >= MOST_USERS) {
-            return tooMany("quotas", MOST_USERS);
+            return tooMany("quotas", MOST_USERS, "remove the quotas that are no longer needed");
         }
         draft.emit(new QuotaRecord(c.principal(), after));
         return new Done();
@@ -172,7 +172,7 @@ public final class SecurityCommands {
             return onlyForSuperUsers(principal, "create or change a super user");
         }
         if (before.isEmpty() && security.users().size() >= MOST_USERS) {
-            return tooMany("users", MOST_USERS);
+            return tooMany("users", MOST_USERS, "delete the users that are no longer needed");
         }
         var verifiers = new TreeMap<ScramMechanism, Verifier>();
         before.ifPresent(user -> user.verifiers().forEach(v -> verifiers.put(v.mechanism(), v)));
@@ -219,7 +219,7 @@ public final class SecurityCommands {
         var before = draft.image().security().rules();
         var after = before.minusAll(c.removed()).plusAll(c.added());
         if (after.size() > MOST_RULES && after.size() > before.size()) {
-            return tooMany("ACLs", MOST_RULES);
+            return tooMany("ACLs", MOST_RULES, "remove some, or cover several resources with one prefixed ACL");
         }
         before.stream().filter(r -> !after.contains(r)).forEach(r -> draft.emit(new RuleRemovedRecord(r)));
         after.stream().filter(r -> !before.contains(r)).forEach(r -> draft.emit(new RuleRecord(r)));
@@ -334,11 +334,9 @@ public final class SecurityCommands {
                 "authenticate as a super user or, if you can read a node's storage directory, add --owner DIRECTORY");
     }
 
-    private static CommandResult tooMany(String what, int most) {
+    private static CommandResult tooMany(String what, int most, String hint) {
         return refused(
-                ErrorReason.ERROR_REASON_POLICY_VIOLATION,
-                "there would be more than " + most + " " + what,
-                "delete some, or cover several resources with one prefixed ACL");
+                ErrorReason.ERROR_REASON_POLICY_VIOLATION, "there would be more than " + most + " " + what, hint);
     }
 
     private static CommandResult refused(ErrorReason reason, String message, String hint) {
