@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogCheck {
     private static final String COPIED =
-            "start the node, which rebuilds the replica if other replicas exist; otherwise restore the file";
+            "if other replicas exist, the running node rebuilds this one once a read or the scrub finds the damage; otherwise restore the file";
     private static final String BUILT = "the next start or the scrub rebuilds it";
 
     private final FileStore files;
