@@ -55,8 +55,6 @@ class PackagesIT {
                 mkdir '/opt/two words' && tar xzf varve-*.tar.gz -C '/opt/two words'
                 ln -s '/opt/two words/'varve-*/bin/varve /usr/local/bin/varve
                 useradd -m somebody
-                # At the lowest priority, the creation of the CDS archives would starve beside other tests.
-                printf '#!/bin/sh\\nshift 2; exec "$@"\\n' >/usr/local/bin/nice && chmod +x /usr/local/bin/nice
                 """);
 
         assertThat(runAsSomebody("varve local up && varve topic create new -r 3 && varve produce new hello"))
