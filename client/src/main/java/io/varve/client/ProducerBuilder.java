@@ -138,10 +138,10 @@ public final class ProducerBuilder<K, V> {
         }
         boolean effective = idempotent == null ? acks == Acks.ALL : idempotent;
         return new ProducerSettings(
-                acks, effective, linger, batchSizeBytes, codec, deliveryTimeout, bufferMemoryBytes, patience());
+                acks, effective, linger, batchSizeBytes, codec, deliveryTimeout, bufferMemoryBytes, waitPolicy());
     }
 
-    private BufferWaitPolicy patience() {
+    private BufferWaitPolicy waitPolicy() {
         if (bufferFull == BufferFull.FAIL) {
             if (maxBlock != null) {
                 throw new IllegalArgumentException("maxBlock is " + maxBlock

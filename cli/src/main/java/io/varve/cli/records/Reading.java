@@ -98,7 +98,7 @@ final class Reading {
             while (!interrupted.get() && printed < limit && !open.isEmpty()) {
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
                 if (records.isEmpty()) {
-                    checkPatience(consumer, silence);
+                    checkTimeout(consumer, silence);
                 } else {
                     silence.close();
                     print(records);
@@ -161,7 +161,7 @@ final class Reading {
     }
 
     /** What is below the high watermark is there: if it does not come, the cluster is in trouble. */
-    private void checkPatience(Consumer<byte[], byte[]> consumer, WaitIndicator silence) {
+    private void checkTimeout(Consumer<byte[], byte[]> consumer, WaitIndicator silence) {
         if (plan.follow()) {
             return;
         }
@@ -175,11 +175,11 @@ final class Reading {
         throw silence(waiting, consumer.position(waiting), first.getValue().end(), silence.limit());
     }
 
-    static CommandFailure silence(TopicPartition waiting, long position, long end, Duration patience) {
+    static CommandFailure silence(TopicPartition waiting, long position, long end, Duration timeout) {
         return new CommandFailure(
                 ExitStatus.UNAVAILABLE,
                 "REQUEST_TIMED_OUT",
-                "received no record from " + waiting + " for " + Units.span(patience.toMillis()) + ", at offset "
+                "received no record from " + waiting + " for " + Units.span(timeout.toMillis()) + ", at offset "
                         + position + " of " + end,
                 "check the partition's leader with varve partition list " + waiting.topic()
                         + "; to wait longer, raise --timeout or VARVE_TIMEOUT");

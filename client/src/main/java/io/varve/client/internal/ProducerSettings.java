@@ -14,7 +14,7 @@ public record ProducerSettings(
         Codec codec,
         Duration deliveryTimeout,
         long bufferMemoryBytes,
-        BufferWaitPolicy patience) {
+        BufferWaitPolicy waitPolicy) {
     public ProducerSettings {
         Checks.range("linger (ms)", linger.toMillis(), 0, 60_000);
         Checks.range("batchSize (bytes)", batchSizeBytes, 1, 16 << 20);

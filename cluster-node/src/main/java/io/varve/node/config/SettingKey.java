@@ -11,7 +11,7 @@ import java.util.function.ToLongFunction;
  *
  * @param parser turns the text into a value, or throws IllegalArgumentException with the end of a sentence that
  *     begins with the name ("must be ...")
- * @param fallback the value when nothing is said; for a required setting only a placeholder after the problem is noted
+ * @param fallback the default value; for a required setting, the value used while the remaining errors are collected
  * @param unit of the value; empty for none
  * @param range what is allowed
  * @param description what the setting does and when to change it, in sentences

@@ -38,9 +38,9 @@ final class Rebalances {
     private static final long AUTO_COMMIT_INTERVAL_NANOS = 1_000_000_000;
 
     /** For a commit that others wait for; without it records are read twice, and no more than that. */
-    private static final Duration COMMIT_PATIENCE = Duration.ofSeconds(4);
+    private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(4);
 
-    private static final Duration LEAVE_PATIENCE = Duration.ofSeconds(2);
+    private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(2);
 
     private final ClientContext context;
     private final ConsumerSettings settings;
@@ -163,14 +163,14 @@ final class Rebalances {
     /** The group hears of it when the last commits have arrived: they could undo the next reader's. The rest is read on meanwhile. */
     private void revoke(Set<TopicPartition> partitions) {
         if (group.autoCommit()) {
-            var unused = commits.commit(positions(partitions), COMMIT_PATIENCE).exceptionally(this::warnOfCommit);
+            var unused = commits.commit(positions(partitions), COMMIT_TIMEOUT).exceptionally(this::warnOfCommit);
         }
         tell(l -> l.onRevoked(partitions));
         drop(partitions);
         String member = membership.givenUp(partitions);
         CompletableFuture<Void> arrived = commits.soFar();
         if (!arrived.isDone()) {
-            context.timer().after(COMMIT_PATIENCE.toNanos(), () -> arrived.complete(null));
+            context.timer().after(COMMIT_TIMEOUT.toNanos(), () -> arrived.complete(null));
         }
         var released = arrived.thenRun(() -> membership.released(member, partitions));
     }
@@ -194,7 +194,7 @@ final class Rebalances {
         } else if (!all.isEmpty()) {
             revoke(all);
         }
-        await(commits.soFar(), COMMIT_PATIENCE);
+        await(commits.soFar(), COMMIT_TIMEOUT);
         listener = null;
         var unused = membership.leave();
     }
@@ -203,19 +203,19 @@ final class Rebalances {
     void close() {
         boolean member = isSubscribed();
         if (!member && group.autoCommit()) {
-            commitWithin(COMMIT_PATIENCE, cursors.keySet());
+            commitWithin(COMMIT_TIMEOUT, cursors.keySet());
         }
         giveUpAll();
-        await(commits.soFar(), COMMIT_PATIENCE);
+        await(commits.soFar(), COMMIT_TIMEOUT);
         if (member) {
-            await(membership.leave(), LEAVE_PATIENCE);
+            await(membership.leave(), LEAVE_TIMEOUT);
         }
         throwWhatWasThrown();
     }
 
     /** Leaves without a word to the program, whose thread is still inside the consumer. <i>Thread-safe.</i> */
     void abandon() {
-        await(membership.leave(), LEAVE_PATIENCE);
+        await(membership.leave(), LEAVE_TIMEOUT);
     }
 
     /** Calls the program; what it throws is kept, so that the change is made all the same. */
@@ -297,13 +297,13 @@ final class Rebalances {
         return positions;
     }
 
-    private void commitWithin(Duration patience, Collection<TopicPartition> partitions) {
-        await(commits.commit(positions(List.copyOf(partitions)), patience), patience);
+    private void commitWithin(Duration timeout, Collection<TopicPartition> partitions) {
+        await(commits.commit(positions(List.copyOf(partitions)), timeout), timeout);
     }
 
-    private void await(CompletableFuture<?> answer, Duration patience) {
+    private void await(CompletableFuture<?> answer, Duration timeout) {
         try {
-            answer.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+            answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException e) {
@@ -312,7 +312,7 @@ final class Rebalances {
             log.warn(
                     "group {}: the coordinator did not respond within {} ms, so records may be read twice",
                     group.id(),
-                    patience.toMillis());
+                    timeout.toMillis());
         }
     }
 

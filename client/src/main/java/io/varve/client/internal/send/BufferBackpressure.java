@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 /** What happens to a send when memory is taken. <i>Thread-safe.</i> */
 final class BufferBackpressure {
     private final ProducerBuffer budget;
-    private final BufferWaitPolicy patience;
+    private final BufferWaitPolicy waitPolicy;
     private volatile @Nullable ErrorDetails closedBy;
 
-    BufferBackpressure(ProducerBuffer budget, BufferWaitPolicy patience) {
+    BufferBackpressure(ProducerBuffer budget, BufferWaitPolicy waitPolicy) {
         this.budget = budget;
-        this.patience = patience;
+        this.waitPolicy = waitPolicy;
     }
 
     /**
@@ -40,7 +40,7 @@ final class BufferBackpressure {
                             + budget.totalBytes(),
                     "increase bufferMemory");
         }
-        boolean mayWait = patience.mayWait();
+        boolean mayWait = waitPolicy.mayWait();
         if (mayWait ? budget.tryReserve(bytes) : budget.take(bytes)) {
             return null;
         }
@@ -48,7 +48,7 @@ final class BufferBackpressure {
         if (!mayWait) {
             return exhausted(
                     taken(bytes),
-                    patience.longest().isZero()
+                    waitPolicy.longest().isZero()
                             ? "send more slowly, increase bufferMemory, or let sends block with BufferFull.BLOCK"
                             : "a send does not block inside a callback: send from another thread, or increase bufferMemory");
         }
@@ -57,7 +57,7 @@ final class BufferBackpressure {
 
     private @Nullable VarveException await(long bytes) {
         try {
-            if (budget.reserveWithin(bytes, patience.longest().toNanos())) {
+            if (budget.reserveWithin(bytes, waitPolicy.longest().toNanos())) {
                 return null;
             }
         } catch (InterruptedException e) {
@@ -68,7 +68,7 @@ final class BufferBackpressure {
                 ? Exceptions.of(closed)
                 : exhausted(
                         taken(bytes) + ", and not enough became available within "
-                                + patience.longest().toMillis() + " ms",
+                                + waitPolicy.longest().toMillis() + " ms",
                         "send more slowly, or increase bufferMemory or maxBlock");
     }
 

@@ -57,7 +57,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         this.keySerde = keySerde;
         this.valueSerde = valueSerde;
         this.budget = new ProducerBuffer(settings.bufferMemoryBytes());
-        this.room = new BufferBackpressure(budget, settings.patience());
+        this.room = new BufferBackpressure(budget, settings.waitPolicy());
         String name = context.threadName("producer");
         this.callbacks = new Callbacks(name + "-callbacks");
         this.sender = new Sender(context, settings, callbacks, budget, room, counts, topics);
