@@ -2,6 +2,8 @@
 package io.varve.replication;
 
 import io.netty.buffer.ByteBuf;
+import io.varve.storage.AbortedRange;
+import java.util.List;
 
 /**
  * Something for a reader: whole committed batches as stored, or none when only the numbers are news.
@@ -10,9 +12,28 @@ import io.netty.buffer.ByteBuf;
  * @param nextOffset where the reader is after these batches
  * @param leaderEpoch of the leader that answers
  * @param readNanos how long it took to find them; next to nothing in memory
+ * @param aborted for a committed reader, the aborted transactions that have records among these batches, ascending by first offset (T16)
  */
 public record Delivery(
-        ByteBuf batches, long nextOffset, long highWatermark, long logStartOffset, int leaderEpoch, long readNanos) {
+        ByteBuf batches,
+        long nextOffset,
+        long highWatermark,
+        long logStartOffset,
+        int leaderEpoch,
+        long readNanos,
+        long lastStableOffset,
+        List<AbortedRange> aborted) {
+    /** For a log without transactions. */
+    public Delivery(
+            ByteBuf batches,
+            long nextOffset,
+            long highWatermark,
+            long logStartOffset,
+            int leaderEpoch,
+            long readNanos) {
+        this(batches, nextOffset, highWatermark, logStartOffset, leaderEpoch, readNanos, highWatermark, List.of());
+    }
+
     /** The memory that the buffer occupies, which can exceed its size after a read from the disk. */
     public int memoryBytes() {
         return batches.capacity();

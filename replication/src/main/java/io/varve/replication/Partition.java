@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import io.varve.record.CoordinatorPosition;
+import io.varve.record.TransactionMarker;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.ProducerView;
 import io.varve.replication.protocol.InSyncAnswer;
@@ -106,6 +108,20 @@ public final class Partition {
                     RejectReason.THROTTLING_QUOTA_EXCEEDED,
                     "partition " + name + ": the queue of its partition loop is full");
         }
+    }
+
+    /**
+     * Appends a marker with acks=all (T12). An obsolete one is rejected with TRANSACTION_COORDINATOR_FENCED or INVALID_PRODUCER_EPOCH.
+     *
+     * @param position of the coordinator's decision
+     */
+    public void appendMarker(
+            TransactionMarker marker,
+            CoordinatorPosition position,
+            int leaderEpoch,
+            long deadlineNanos,
+            AppendCompletion completion) {
+        throw new UnsupportedOperationException();
     }
 
     /**

@@ -10,7 +10,13 @@ package io.varve.replication;
  * @param creditBytes how much may be delivered before {@link PartitionReader#addCredit}; at least one batch while above zero
  * @param windowBytes how much may be delivered and not yet be {@link PartitionReader#consumed}: what a slow receiver costs in memory
  */
-public record ReadRequest(long offset, int lastReadEpoch, int leaderEpoch, long creditBytes, int windowBytes) {
+public record ReadRequest(
+        long offset, int lastReadEpoch, int leaderEpoch, long creditBytes, int windowBytes, ReadIsolation isolation) {
+    /** Reads uncommitted. */
+    public ReadRequest(long offset, int lastReadEpoch, int leaderEpoch, long creditBytes, int windowBytes) {
+        this(offset, lastReadEpoch, leaderEpoch, creditBytes, windowBytes, ReadIsolation.UNCOMMITTED);
+    }
+
     /** Without anything read before. */
     public ReadRequest(long offset, int leaderEpoch, long creditBytes, int windowBytes) {
         this(offset, 0, leaderEpoch, creditBytes, windowBytes);

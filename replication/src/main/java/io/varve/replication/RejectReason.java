@@ -14,6 +14,17 @@ public enum RejectReason {
     DUPLICATE_SEQUENCE_NUMBER,
     INVALID_PRODUCER_EPOCH,
     UNKNOWN_PRODUCER_ID,
+    /** The batch does not fit the state of its producer's transaction (T4, T10). */
+    INVALID_TXN_STATE,
+    INVALID_PRODUCER_ID_MAPPING,
+    PRODUCER_FENCED,
+    TRANSACTION_ABORTABLE,
+    CONCURRENT_TRANSACTIONS,
+    COORDINATOR_NOT_AVAILABLE,
+    /** The marker is obsolete (T12). */
+    TRANSACTION_COORDINATOR_FENCED,
+    /** The log does not end at the offset that a conditional append expects (T25). */
+    OFFSET_MISMATCH,
     INVALID_REQUIRED_ACKS,
     INVALID_REQUEST,
     /** A record says a time that the topic does not take. */

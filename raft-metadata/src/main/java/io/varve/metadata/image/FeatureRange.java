@@ -22,6 +22,9 @@ public record FeatureRange(int min, int max) {
     /** From here on the metadata keeps a notice of each unclean election until an operator acknowledges it. */
     public static final int DATA_LOSS_NOTICES = 5;
 
+    /** From here on logs may contain transactions, and leaders check the condition of a conditional append (T24). */
+    public static final int TRANSACTIONS = 5;
+
     /** What this software understands. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, KAFKA_TOPICS);
 
