@@ -26,6 +26,7 @@
     <module>raft-metadata</module>
     <module>coordinators/runtime</module>
     <module>coordinators/group</module>
+    <module>coordinators/transaction</module>
     <module>broker</module>
     <module>listeners/grpc</module>
     <module>listeners/kafka</module>
@@ -153,6 +154,11 @@
       <dependency>
         <groupId>io.varve</groupId>
         <artifactId>varve-grpc-listener</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.varve</groupId>
+        <artifactId>varve-transaction-coordinator</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

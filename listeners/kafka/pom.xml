@@ -30,6 +30,10 @@
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-transaction-coordinator</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-proto</artifactId>
     </dependency>
     <dependency>

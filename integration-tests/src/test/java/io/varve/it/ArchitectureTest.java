@@ -38,6 +38,7 @@ class ArchitectureTest {
             "metadata",
             "coordinator",
             "group",
+            "transaction",
             "broker");
 
     private static final String[] LISTENERS = {"io.varve.grpc..", "io.varve.kafka.."};
@@ -53,6 +54,7 @@ class ArchitectureTest {
             Map.entry("metadata", List.of("loop", "proto", "storage")),
             Map.entry("coordinator", List.of("loop", "proto", "record")),
             Map.entry("group", List.of("loop", "proto", "record", "coordinator")),
+            Map.entry("transaction", List.of("loop", "proto", "record", "coordinator")),
             Map.entry(
                     "broker",
                     List.of(
@@ -64,7 +66,8 @@ class ArchitectureTest {
                             "replication",
                             "metadata",
                             "coordinator",
-                            "group")),
+                            "group",
+                            "transaction")),
             Map.entry("grpc", LISTENER),
             Map.entry("kafka", LISTENER),
             Map.entry("client", List.of("proto", "record", "transport")),
@@ -80,6 +83,7 @@ class ArchitectureTest {
                             "metadata",
                             "coordinator",
                             "group",
+                            "transaction",
                             "broker",
                             "grpc",
                             "kafka")),
@@ -94,6 +98,7 @@ class ArchitectureTest {
                             "metadata",
                             "coordinator",
                             "group",
+                            "transaction",
                             "broker",
                             "client",
                             "node")),
@@ -167,6 +172,7 @@ class ArchitectureTest {
                 "io.varve.metadata.broker..",
                 "io.varve.metadata.stream..",
                 "io.varve.coordinator.core..",
+                "io.varve.transaction.machine..",
                 PRODUCER_CORE,
                 MEMBER_CORE
             })

@@ -116,6 +116,17 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         loop.post(task);
     }
 
+    /** Returns the loop, for work that belongs to no shard. The coordinator closes it. */
+    public Loop loop() {
+        return loop;
+    }
+
+    /** Returns the leader epoch of this node's current or most recent leadership of a shard, or 0 if it has had none. Loop-only. */
+    public int epoch(int shard) {
+        Shard led = shards.get(shard);
+        return led == null ? 0 : led.core.epoch();
+    }
+
     /** Returns the monotonic time at which this turn began. Loop-only. */
     public long steadyMillis() {
         return TimeUnit.NANOSECONDS.toMillis(loop.nowNanos());

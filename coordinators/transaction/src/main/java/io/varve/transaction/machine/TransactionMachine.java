@@ -1,0 +1,519 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.transaction.machine;
+
+import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.Done;
+import io.varve.coordinator.core.Entry;
+import io.varve.coordinator.core.StateMachine;
+import io.varve.coordinator.core.Step;
+import io.varve.coordinator.core.Timers;
+import io.varve.coordinator.core.TopicsChange;
+import io.varve.coordinator.core.TopicsView;
+import io.varve.coordinator.core.UndoMap;
+import io.varve.proto.Uuids;
+import io.varve.proto.v1.EndCause;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ListTransactionsRequest;
+import io.varve.proto.v1.TransactionDescription;
+import io.varve.proto.v1.TransactionPartition;
+import io.varve.proto.v1.TransactionState;
+import io.varve.record.CoordinatorPosition;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The transactional ids of one shard. An operation that has to wait for markers throws CONCURRENT_TRANSACTIONS before it changes anything, and
+ * {@link TransactionPort#unblocked} reports when to run it again (T7). <i>Confined to the coordinator's loop.</i>
+ */
+public final class TransactionMachine implements StateMachine {
+    /** A busy producer begins its next transaction within this time, and that record makes the Complete record unnecessary (T2). */
+    static final long COMPLETE_DELAY_MILLIS = 250;
+
+    private static final long RETRY_MILLIS = 500;
+    private static final int EXPIRED_PER_STEP = 1000;
+    private static final String EXPIRY_TIMER = "expiry";
+
+    /** The markers of the decision at this offset. They stay until a later record of the id is committed, because that record may be rolled back. */
+    private record Delivery(long decisionOffset, TransactionPort.Markers markers) {}
+
+    private final TransactionSettings settings;
+    private final int epoch;
+    private final Timers timers;
+    private final TransactionPort port;
+    private final UndoMap<String, IdState> ids = new UndoMap<>();
+    private final Map<String, Delivery> deliveries = new LinkedHashMap<>();
+    private TopicsView topics = TopicsView.EMPTY;
+    private long nextOffset;
+    private int openCount;
+
+    /** @param epoch the leader epoch of the shard's partition */
+    public TransactionMachine(TransactionSettings settings, int epoch, Timers timers, TransactionPort port) {
+        this.settings = settings;
+        this.epoch = epoch;
+        this.timers = timers;
+        this.port = port;
+    }
+
+    // ---- operations
+
+    /**
+     * Starts a producer instance, or gives an instance a new epoch (T5). If a transaction is open, the step aborts it and answers
+     * CONCURRENT_TRANSACTIONS, and the caller repeats the operation.
+     *
+     * @param given the identity of an existing instance; null for a new one
+     * @param newProducerId called only if an unused producer id is needed; it may throw
+     */
+    public Step<Answer<ProducerIdAndEpoch>> init(
+            String id, int timeoutMillis, @Nullable ProducerIdAndEpoch given, LongSupplier newProducerId) {
+        requireValid(id);
+        if (timeoutMillis <= 0 || timeoutMillis > settings.maxTimeout().toMillis()) { // T9
+            throw new CoordinatorException(Refusals.invalidTimeout(
+                    id, timeoutMillis, settings.maxTimeout().toMillis()));
+        }
+        IdState state = ids.get(id);
+        if (state == null) {
+            return create(id, timeoutMillis, newProducerId);
+        }
+        boolean missedNewEpoch = given != null && given.equals(state.previous());
+        if (given != null && !missedNewEpoch && !state.isCurrent(given)) {
+            return refuse(id, state, Refusals.fenced(id, state, given));
+        }
+        if (state.isOngoing()) {
+            EndCause cause = given == null ? EndCause.END_CAUSE_FENCED : EndCause.END_CAUSE_PRODUCER;
+            return abort(id, state, cause, Answer.refused(Refusals.markersPending(id)));
+        }
+        requireMarkersWritten(id, state);
+        ProducerIdAndEpoch producer = missedNewEpoch && state.isCurrent(state.producer())
+                ? state.producer()
+                : state.producer().next(newProducerId);
+        cancelTimer(id);
+        return write(id, state, empty(producer, given, timeoutMillis, state.decision()), Answer.of(producer));
+    }
+
+    private Step<Answer<ProducerIdAndEpoch>> create(String id, int timeoutMillis, LongSupplier newProducerId) {
+        List<IdRecord> records = new ArrayList<>();
+        if (ids.newest().size() >= settings.idsPerShard()) {
+            records.add(idleIds(Long.MAX_VALUE)
+                    .findFirst()
+                    .orElseThrow(() -> new CoordinatorException(Refusals.tooManyIds(id, settings.idsPerShard()))));
+        }
+        ProducerIdAndEpoch producer = new ProducerIdAndEpoch(newProducerId.getAsLong(), (short) 0);
+        records.add(new IdRecord(id, empty(producer, null, timeoutMillis, null)));
+        return Step.of(records, Answer.of(producer));
+    }
+
+    private IdState empty(
+            ProducerIdAndEpoch producer,
+            @Nullable ProducerIdAndEpoch previous,
+            int timeoutMillis,
+            @Nullable Decision decision) {
+        return new IdState(
+                TransactionState.TRANSACTION_STATE_EMPTY,
+                producer,
+                previous,
+                timeoutMillis,
+                timers.wallMillis(),
+                IdState.Transaction.NONE,
+                decision);
+    }
+
+    /** Adds partitions at a V1 producer's request. It always writes, because a deposed coordinator may know an earlier transaction of the same epoch. */
+    public Step<Answer<CoordinatorPosition>> add(
+            String id, ProducerIdAndEpoch given, Collection<PartitionId> partitions) {
+        requireValid(id);
+        IdState state = ids.get(id);
+        if (state == null || !state.isCurrent(given)) {
+            return refuse(id, state, Refusals.notCurrent(id, state, given));
+        }
+        return partitions.isEmpty()
+                ? write(id, state, state, Answer.of(position(nextOffset)))
+                : grow(id, state, partitions, false);
+    }
+
+    /**
+     * Answers a leader that holds a producer's first batch for a partition (T10).
+     *
+     * @param adds true if the write adds its partition (V2); false if the producer must have added it (V1)
+     */
+    public Step<Answer<CoordinatorPosition>> admit(
+            String id, ProducerIdAndEpoch given, PartitionId partition, boolean adds) {
+        requireValid(id);
+        IdState state = ids.get(id);
+        if (state == null || !state.isCurrent(given)) {
+            return refuse(id, state, Refusals.notCurrent(id, state, given));
+        }
+        if (state.isOngoing() && state.current().contains(partition)) {
+            return Step.of(
+                    List.of(),
+                    Answer.of(position(nextOffset))); // T11: the runtime answers when this state is committed.
+        }
+        return adds
+                ? grow(id, state, List.of(partition), true)
+                : refuse(id, state, Refusals.notAdded(id, topicName(partition) + "-" + partition.partition()));
+    }
+
+    private Step<Answer<CoordinatorPosition>> grow(
+            String id, IdState state, Collection<PartitionId> partitions, boolean byWrite) {
+        requireMarkersWritten(id, state); // T1
+        if (!state.isOngoing()) {
+            setTimer(id, state.timeoutMillis()); // T9
+        }
+        return write(
+                id, state, state.adding(partitions, byWrite, timers.wallMillis()), Answer.of(position(nextOffset + 1)));
+    }
+
+    /**
+     * Commits or aborts the open transaction (T6), and answers with the identity for the next one.
+     *
+     * @param v2 whether the producer takes that identity from the response
+     * @param newProducerId called only if an unused producer id is needed; it may throw
+     */
+    public Step<Answer<ProducerIdAndEpoch>> end(
+            String id, ProducerIdAndEpoch given, boolean commit, boolean v2, LongSupplier newProducerId) {
+        requireValid(id);
+        IdState state = ids.get(id);
+        if (state != null && state.isCurrent(given) && state.isOngoing()) {
+            ProducerIdAndEpoch next = v2 || state.current().addedByWrite() ? given.next(newProducerId) : given;
+            return decide(
+                    id,
+                    state,
+                    new Decision(given, next, commit, EndCause.END_CAUSE_PRODUCER, nextOffset),
+                    Answer.of(next));
+        }
+        if (state != null && v2 && !commit && (state.isCurrent(given) || wasAbortedByCoordinator(state, given))) {
+            return abortNothing(id, state, given, newProducerId);
+        }
+        Decision last = state == null ? null : state.decision();
+        if (state != null
+                && last != null
+                && last.cause() == EndCause.END_CAUSE_PRODUCER
+                && last.writer().equals(given)
+                && (last.raisedEpoch() || state.isCurrent(given))) {
+            // A repeat writes too, because a deposed coordinator would mistake the end of the next V1 transaction for
+            // one.
+            return last.commit() == commit
+                    ? write(id, state, state, Answer.of(last.next()))
+                    : refuse(id, state, Refusals.alreadyDecided(id, last.commit()));
+        }
+        if (state != null && state.isCurrent(given)) {
+            return refuse(id, state, Refusals.noOpenTransaction(id));
+        }
+        return refuse(
+                id,
+                state,
+                commit ? Refusals.commitNotCurrent(id, state, given) : Refusals.notCurrent(id, state, given));
+    }
+
+    private static boolean wasAbortedByCoordinator(IdState state, ProducerIdAndEpoch given) {
+        Decision last = state.decision();
+        return last != null
+                && last.cause() != EndCause.END_CAUSE_PRODUCER
+                && last.writer().equals(given)
+                && given.equals(state.previous());
+    }
+
+    /** Moves a V2 producer to its next epoch, so that writes of the epoch that it gives up are refused when they arrive (T6). */
+    private Step<Answer<ProducerIdAndEpoch>> abortNothing(
+            String id, IdState state, ProducerIdAndEpoch given, LongSupplier newProducerId) {
+        requireMarkersWritten(id, state);
+        Decision last = state.decision();
+        boolean wasOpen = last != null && !state.isCurrent(given);
+        ProducerIdAndEpoch next =
+                wasOpen && state.isCurrent(state.producer()) ? state.producer() : given.next(newProducerId);
+        EndCause cause = wasOpen ? Objects.requireNonNull(last).cause() : EndCause.END_CAUSE_PRODUCER;
+        IdState aborted = state.prepared(new Decision(given, next, false, cause, nextOffset), timers.wallMillis());
+        cancelTimer(id);
+        return write(id, state, aborted.completed(), Answer.of(next));
+    }
+
+    /** Aborts the open transaction for an operator. */
+    public Step<Answer<Done>> abort(String id) {
+        requireValid(id);
+        IdState state = ids.get(id);
+        if (state == null) {
+            return refuse(id, null, Refusals.notFound(id));
+        }
+        if (state.isOngoing()) {
+            return abort(id, state, EndCause.END_CAUSE_OPERATOR, Answer.of(Done.DONE));
+        }
+        boolean isDecided = state.isPrepared() && !areMarkersWritten(id, state);
+        if (isDecided && state.state() == TransactionState.TRANSACTION_STATE_PREPARE_ABORT) {
+            return write(id, state, state, Answer.of(Done.DONE));
+        }
+        return refuse(id, state, isDecided ? Refusals.alreadyDecided(id, true) : Refusals.noOpenTransaction(id));
+    }
+
+    /** The coordinator's own abort always raises the epoch, so that the producer's later writes are refused (T6). */
+    private <A> Step<A> abort(String id, IdState state, EndCause cause, A answer) {
+        return decide(
+                id,
+                state,
+                new Decision(state.producer(), state.producer().nextEpoch(), false, cause, nextOffset),
+                answer);
+    }
+
+    private <A> Step<A> decide(String id, IdState state, Decision decision, A answer) {
+        cancelTimer(id);
+        return write(id, state, state.prepared(decision, timers.wallMillis()), answer);
+    }
+
+    /** T3: a refusal rewrites the id's record, so that a deposed coordinator cannot give it. */
+    private <A> Step<Answer<A>> refuse(String id, @Nullable IdState state, Error refusal) {
+        return Step.of(List.of(new IdRecord(id, state)), Answer.refused(refusal));
+    }
+
+    private <A> Step<A> write(String id, IdState before, IdState after, A answer) {
+        return new Step<>(List.of(new IdRecord(id, after)), answer, true, true, committed -> {
+            if (committed) {
+                onCommitted(id, before, after);
+            } else {
+                port.unblocked(id);
+            }
+        });
+    }
+
+    private void onCommitted(String id, IdState before, IdState after) {
+        countOpen((after.isOngoing() ? 1 : 0) - (before.isOngoing() ? 1 : 0));
+        if (before.isOngoing() && after.isPrepared()) { // T2: the commit point
+            Decision decision = Objects.requireNonNull(after.decision());
+            port.decided(id, decision.commit(), decision.cause());
+            writeMarkers(id, after);
+        } else if (!after.isPrepared()) {
+            deliveries.remove(id);
+        }
+    }
+
+    private void countOpen(int change) {
+        openCount += change;
+        port.openCountChanged(change);
+    }
+
+    private CoordinatorPosition position(long offset) {
+        return new CoordinatorPosition(epoch, offset);
+    }
+
+    private static void requireValid(String id) {
+        if (id.isEmpty() || id.length() > TransactionSettings.ID_LENGTH_MAX) {
+            throw new CoordinatorException(Refusals.invalidId(id));
+        }
+    }
+
+    // ---- markers
+
+    private void writeMarkers(String id, IdState state) {
+        Decision decision = Objects.requireNonNull(state.decision());
+        TransactionPort.Markers markers = port.writeMarkers(
+                decision.marker(epoch),
+                position(decision.offset()),
+                state.current().partitions(),
+                () -> {
+                    setTimer(id, COMPLETE_DELAY_MILLIS);
+                    port.unblocked(id);
+                });
+        deliveries.put(id, new Delivery(decision.offset(), markers));
+    }
+
+    /** Returns the markers of a Prepare state, or null while its record is not committed. */
+    private TransactionPort.@Nullable Markers markers(String id, IdState state) {
+        Delivery delivery = deliveries.get(id);
+        return delivery != null
+                        && delivery.decisionOffset()
+                                == Objects.requireNonNull(state.decision()).offset()
+                ? delivery.markers()
+                : null;
+    }
+
+    private boolean areMarkersWritten(String id, IdState state) {
+        TransactionPort.Markers markers = markers(id, state);
+        return markers != null && markers.pending().isEmpty();
+    }
+
+    private void requireMarkersWritten(String id, IdState state) {
+        if (state.isPrepared() && !areMarkersWritten(id, state)) {
+            throw new CoordinatorException(Refusals.markersPending(id));
+        }
+    }
+
+    // ---- timers
+
+    /** An id has one timer: the timeout of its open transaction, or the delay of its Complete record. */
+    private void setTimer(String id, long delayMillis) {
+        timers.set(timerKey(id), delayMillis, RETRY_MILLIS, () -> {
+            IdState state = ids.get(id);
+            if (state != null && state.isOngoing()) {
+                return abort(id, state, EndCause.END_CAUSE_TIMEOUT, Done.DONE);
+            }
+            boolean isComplete = state != null && state.isPrepared() && areMarkersWritten(id, state);
+            return isComplete
+                    ? write(id, Objects.requireNonNull(state), state.completed(), Done.DONE)
+                    : Step.of(List.of(), Done.DONE);
+        });
+    }
+
+    private void cancelTimer(String id) {
+        timers.cancel(timerKey(id));
+    }
+
+    private static String timerKey(String id) {
+        return "id " + id;
+    }
+
+    private void scheduleExpiry(long delayMillis) {
+        timers.set(EXPIRY_TIMER, delayMillis, RETRY_MILLIS, () -> {
+            List<IdRecord> expired = idleIds(
+                            timers.wallMillis() - settings.idExpiry().toMillis())
+                    .limit(EXPIRED_PER_STEP)
+                    .toList();
+            scheduleExpiry(
+                    expired.size() == EXPIRED_PER_STEP
+                            ? RETRY_MILLIS
+                            : settings.expiryCheck().toMillis());
+            return new Step<>(expired, Done.DONE, true, false, Step.Ending.NONE);
+        });
+    }
+
+    /** Returns tombstones for the ids that were last used before this time and have no markers outstanding (T9), the oldest first. */
+    private Stream<IdRecord> idleIds(long beforeMillis) {
+        return ids.newest().entrySet().stream()
+                .filter(one -> one.getValue().isIdle() && one.getValue().updatedMillis() < beforeMillis)
+                .map(one -> new IdRecord(one.getKey(), null));
+    }
+
+    // ---- queries of the committed state
+
+    /** @throws CoordinatorException if the id is unknown */
+    public TransactionDescription describe(String id) {
+        IdState stored = ids.committed(id);
+        if (stored == null) {
+            throw new CoordinatorException(Refusals.notFound(id));
+        }
+        TransactionDescription.Builder description = summary(id, effective(id, stored));
+        TransactionPort.Markers markers = stored.isPrepared() ? markers(id, stored) : null;
+        for (PartitionId partition : stored.current().partitions()) {
+            String problem = markers == null ? "" : markers.pending().get(partition);
+            if (problem != null && topics.topic(partition.topicId()) != null) {
+                description.addPartitions(TransactionPartition.newBuilder()
+                        .setTopic(topicName(partition))
+                        .setPartition(partition.partition())
+                        .setMarkerProblem(problem));
+            }
+        }
+        return description.build();
+    }
+
+    /** Returns the first {@code limit} matching ids after the request's page token, which is an id, in ascending order and without partitions. */
+    public List<TransactionDescription> list(ListTransactionsRequest request, int limit) {
+        Set<TransactionState> states = Set.copyOf(request.getStatesList());
+        Set<Long> producerIds = Set.copyOf(request.getProducerIdsList());
+        NavigableMap<String, IdState> page = new TreeMap<>();
+        ids.forEachCommitted((id, stored) -> {
+            IdState state = effective(id, stored);
+            if (id.compareTo(request.getPageToken()) > 0
+                    && (states.isEmpty() || states.contains(state.state()))
+                    && (producerIds.isEmpty()
+                            || producerIds.contains(state.producer().id()))) {
+                page.put(id, state);
+                if (page.size() > limit) {
+                    page.pollLastEntry();
+                }
+            }
+        });
+        return page.entrySet().stream()
+                .map(one -> summary(one.getKey(), one.getValue()).build())
+                .toList();
+    }
+
+    /** A transaction is complete when its markers are committed, although its Complete record is written later. */
+    private IdState effective(String id, IdState stored) {
+        return stored.isPrepared() && areMarkersWritten(id, stored) ? stored.completed() : stored;
+    }
+
+    private static TransactionDescription.Builder summary(String id, IdState state) {
+        Decision decision = state.decision();
+        return TransactionDescription.newBuilder()
+                .setTransactionalId(id)
+                .setState(state.state())
+                .setProducerId(state.producer().id())
+                .setProducerEpoch(state.producer().epoch())
+                .setTimeoutMs(state.timeoutMillis())
+                .setStartTimeMs(state.current().startMillis())
+                .setLastUpdateTimeMs(state.updatedMillis())
+                .setEndCause(decision == null ? EndCause.END_CAUSE_UNSPECIFIED : decision.cause());
+    }
+
+    private String topicName(PartitionId partition) {
+        TopicsView.Topic topic = topics.topic(partition.topicId());
+        return topic == null ? Uuids.toText(partition.topicId()) : topic.name();
+    }
+
+    // ---- the runtime
+
+    @Override
+    public void load(long offset, @Nullable ByteBuffer key, @Nullable ByteBuffer value) {
+        IdRecord record = IdRecord.decode(offset, Objects.requireNonNull(key, "a record has no key"), value);
+        ids.load(record.id(), record.state());
+    }
+
+    @Override
+    public void begin(TopicsView view) {
+        topics = view;
+        ids.newest().forEach((id, state) -> {
+            if (state.isOngoing()) { // T9: the clock of the previous coordinator may have been ahead.
+                long leftMillis = state.current().startMillis() + state.timeoutMillis() - timers.wallMillis();
+                setTimer(id, Math.min(leftMillis, state.timeoutMillis()));
+                countOpen(1);
+            } else if (state.isPrepared()) { // T13
+                writeMarkers(id, state);
+            }
+        });
+        scheduleExpiry(settings.expiryCheck().toMillis());
+    }
+
+    @Override
+    public void replay(long offset, Entry entry) {
+        IdRecord record = (IdRecord) entry;
+        ids.write(offset, record.id(), record.state());
+        nextOffset = offset + 1;
+    }
+
+    @Override
+    public void snapshot(long offset) {
+        nextOffset = Math.max(nextOffset, offset);
+    }
+
+    @Override
+    public void revertTo(long offset) {
+        ids.revertTo(offset);
+        nextOffset = offset;
+    }
+
+    @Override
+    public void forgetBefore(long offset) {
+        ids.forgetBefore(offset);
+    }
+
+    @Override
+    public void topicsChanged(TopicsChange change) {
+        topics = change.now();
+    }
+
+    @Override
+    public void end() {
+        countOpen(-openCount);
+        deliveries.forEach((id, delivery) -> {
+            delivery.markers().cancel();
+            port.unblocked(id);
+        });
+    }
+}
