@@ -19,8 +19,14 @@ public sealed interface AppendResult {
      * The batch was not assigned an offset and will never become visible (I19).
      *
      * @param timestampMillis the timestamp that caused the rejection, or {@link #NO_TIME}
+     * @param endOffset for OFFSET_MISMATCH and a conditional append's OFFSET_OUT_OF_RANGE, the log end offset that the condition was compared with
+     *     (T25); otherwise -1
      */
-    record Rejected(RejectReason reason, String message, long timestampMillis) implements AppendResult {
+    record Rejected(RejectReason reason, String message, long timestampMillis, long endOffset) implements AppendResult {
+        public Rejected(RejectReason reason, String message, long timestampMillis) {
+            this(reason, message, timestampMillis, -1);
+        }
+
         public Rejected(RejectReason reason, String message) {
             this(reason, message, NO_TIME);
         }

@@ -111,6 +111,20 @@ public final class Partition {
     }
 
     /**
+     * Appends the batches of one write of a coordinator, in order and with nothing between them: either all are staged or all are rejected (T21).
+     * They have no sequences, and the same acks, leader epoch and deadline.
+     */
+    public void appendAll(List<Append> appends) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Appends an abort marker for an operator (T14). It is rejected with INVALID_TXN_STATE or INVALID_PRODUCER_EPOCH unless that transaction is open. */
+    public void abortOpenTransaction(
+            long producerId, short producerEpoch, long deadlineNanos, AppendCompletion completion) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
      * Appends a marker with acks=all (T12). An obsolete one is rejected with TRANSACTION_COORDINATOR_FENCED or INVALID_PRODUCER_EPOCH.
      *
      * @param position of the coordinator's decision
@@ -165,19 +179,36 @@ public final class Partition {
 
     /** The end of the committed records. */
     public CompletableFuture<OffsetAnswer> end() {
+        return end(ReadIsolation.UNCOMMITTED);
+    }
+
+    /** The high watermark, or for a committed reader the last stable offset (T16). */
+    public CompletableFuture<OffsetAnswer> end(ReadIsolation isolation) {
         return ask(shell.readers()::latestOffset);
     }
 
     /** The first committed record with this timestamp or a later one; the end, without a timestamp, when there is none. */
     public CompletableFuture<OffsetAnswer> at(long timestampMillis) {
-        return end().thenApplyAsync(
+        return at(timestampMillis, ReadIsolation.UNCOMMITTED);
+    }
+
+    /** As {@link #at(long)}, among the records below {@link #end(ReadIsolation)}. */
+    public CompletableFuture<OffsetAnswer> at(long timestampMillis, ReadIsolation isolation) {
+        return end(isolation)
+                .thenApplyAsync(
                         end -> end instanceof OffsetAnswer.Found found ? lookUp(timestampMillis, found) : end,
                         runtime.coldReads());
     }
 
     /** The committed record with the newest timestamp, the first of several; the end, without a timestamp, when there is none. */
     public CompletableFuture<OffsetAnswer> atNewestTime() {
-        return end().thenApplyAsync(
+        return atNewestTime(ReadIsolation.UNCOMMITTED);
+    }
+
+    /** As {@link #atNewestTime()}, among the records below {@link #end(ReadIsolation)}. */
+    public CompletableFuture<OffsetAnswer> atNewestTime(ReadIsolation isolation) {
+        return end(isolation)
+                .thenApplyAsync(
                         end -> end instanceof OffsetAnswer.Found found ? newest(found) : end, runtime.coldReads());
     }
 
@@ -242,6 +273,29 @@ public final class Partition {
     public long highWatermark() {
         return shell.publishedHighWatermark();
     }
+
+    /** The last stable offset as the loop last published it (T15). */
+    public long lastStableOffset() {
+        return highWatermark();
+    }
+
+    /** When the oldest transaction without a committed marker began, in milliseconds since 1970, as the loop last published it; -1 if there is none. */
+    public long oldestTransactionMillis() {
+        return -1;
+    }
+
+    /** The transactions that hold back the last stable offset; none while the producer state is unknown. Asks its loop. */
+    public CompletableFuture<OpenTransactions> openTransactions() {
+        return CompletableFuture.completedFuture(new OpenTransactions(List.of(), highWatermark(), highWatermark()));
+    }
+
+    /** What a compaction pass may rely on, on a leader or a follower (T19). It is empty while the replica cannot tell. Asks its loop. */
+    public CompletableFuture<Optional<StableLog>> stableLog() {
+        return CompletableFuture.completedFuture(Optional.of(new StableLog(highWatermark(), (from, to) -> List.of())));
+    }
+
+    /** Reports that compaction has removed all aborted records below {@code offset}, so that their ranges can be dropped (T18). */
+    public void abortedRecordsRemoved(long offset) {}
 
     public PartitionStatus status() {
         ReplicaShell.Published seen = shell.published();

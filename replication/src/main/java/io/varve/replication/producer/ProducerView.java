@@ -6,5 +6,18 @@ package io.varve.replication.producer;
  *
  * @param lastSequence of the newest record that it sent
  * @param lastSeenMillis when its newest batch came
+ * @param coordinatorEpoch that of its last marker, or -1
+ * @param transactionFirstOffset the first offset of its open transaction, or -1
  */
-public record ProducerView(long producerId, short epoch, int lastSequence, long lastSeenMillis) {}
+public record ProducerView(
+        long producerId,
+        short epoch,
+        int lastSequence,
+        long lastSeenMillis,
+        int coordinatorEpoch,
+        long transactionFirstOffset) {
+    /** For a producer without transactions. */
+    public ProducerView(long producerId, short epoch, int lastSequence, long lastSeenMillis) {
+        this(producerId, epoch, lastSequence, lastSeenMillis, -1, -1);
+    }
+}
