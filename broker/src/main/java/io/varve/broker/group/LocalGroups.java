@@ -5,6 +5,7 @@ import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
+import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.group.GroupClient;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
@@ -33,6 +34,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Runs requests for the groups that this node coordinates. It checks no ACLs. Futures fail with a {@link BrokerException}. <i>Thread-safe.</i> */
 public final class LocalGroups {
@@ -43,7 +45,14 @@ public final class LocalGroups {
     final GroupCoordinator coordinator;
     final InternalTopic topic;
 
+    private final @Nullable WriteAdmissions admissions;
+
     public LocalGroups(GroupCoordinator coordinator, InternalTopic topic) {
+        this(coordinator, topic, null);
+    }
+
+    public LocalGroups(GroupCoordinator coordinator, InternalTopic topic, @Nullable WriteAdmissions admissions) {
+        this.admissions = admissions;
         this.coordinator = coordinator;
         this.topic = topic;
     }

@@ -18,12 +18,15 @@ import io.varve.proto.v1.HeartbeatRequest;
 import io.varve.proto.v1.HeartbeatResponse;
 import io.varve.proto.v1.PartitionName;
 import io.varve.proto.v1.RemoveMemberResult;
+import io.varve.record.CoordinatorPosition;
+import io.varve.record.TransactionMarker;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The consumer groups that this node coordinates: those whose partition of the internal topic it leads. No method blocks. Futures fail with a
@@ -131,6 +134,32 @@ public final class GroupCoordinator implements AutoCloseable {
     public CompletableFuture<List<CommittedOffset>> deletePositions(
             GroupClient caller, String group, List<PartitionName> partitions) {
         return write(group, groups -> groups.deletePositions(caller, group, partitions));
+    }
+
+    // ---- transactions
+
+    /** Commits offsets as part of the request's transaction. The admission asks the transaction's coordinator (T10). */
+    public CompletableFuture<CommitOffsetsResponse> commitInTransaction(
+            GroupClient caller,
+            CommitOffsetsRequest request,
+            Supplier<CompletableFuture<CoordinatorPosition>> admission) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Like {@link #positions}, but an offset that an open transaction may change has the error UNSTABLE_OFFSET_COMMIT (T22). */
+    public CompletableFuture<List<CommittedOffset>> stablePositions(String group, List<PartitionName> partitions) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Ends a transaction in one shard (T12, T21). */
+    public CompletableFuture<Done> writeMarker(
+            int shard, int leaderEpoch, TransactionMarker marker, CoordinatorPosition position) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Aborts a hanging transaction in one shard for an operator (T14). */
+    public CompletableFuture<Done> abortOpenTransaction(int shard, long producerId, short producerEpoch) {
+        throw new UnsupportedOperationException();
     }
 
     // ---- groups
