@@ -93,6 +93,12 @@ public interface Admin {
                 "groups is not supported by this implementation of Admin: use VarveClient.admin()");
     }
 
+    /** Returns the operations for transactional ids and their transactions. */
+    default AdminTransactions transactions() {
+        throw new UnsupportedOperationException(
+                "transactions is not supported by this implementation of Admin: use VarveClient.admin()");
+    }
+
     /** Returns the version, features and limits of the node that answers the request. */
     CompletableFuture<ServerInfo> serverInfo();
 
@@ -103,4 +109,17 @@ public interface Admin {
      * @throws IllegalArgumentException if a position is {@link Start#NONE}
      */
     CompletableFuture<Map<TopicPartition, ListedOffset>> listOffsets(Map<TopicPartition, Start> positions);
+
+    /**
+     * Looks up offsets like {@link #listOffsets(Map)}. With {@link Isolation#READ_COMMITTED}, each partition ends at its
+     * last stable offset.
+     */
+    default CompletableFuture<Map<TopicPartition, ListedOffset>> listOffsets(
+            Map<TopicPartition, Start> positions, Isolation isolation) {
+        if (isolation == Isolation.READ_UNCOMMITTED) {
+            return listOffsets(positions);
+        }
+        throw new UnsupportedOperationException(
+                "READ_COMMITTED is not supported by this implementation of Admin: use VarveClient.admin()");
+    }
 }

@@ -24,6 +24,7 @@ public final class ConsumerBuilder<K, V> {
     private final Supplier<ProducerBuilder<byte[], byte[]>> producers;
     private Start start = Start.NONE;
     private OutOfRange outOfRange = OutOfRange.NEAREST_AND_REPORT;
+    private Isolation isolation = Isolation.READ_UNCOMMITTED;
     private int maxPollRecords = 500;
     private long prefetchBytes = 8L << 20;
     private @Nullable String group;
@@ -104,6 +105,16 @@ public final class ConsumerBuilder<K, V> {
         return this;
     }
 
+    /**
+     * Sets which records of transactions the consumer reads, like Kafka's {@code isolation.level}. The default is
+     * {@link Isolation#READ_UNCOMMITTED}. With {@link Isolation#READ_COMMITTED}, offset lookups end at the last stable
+     * offset, and the consumer waits for an open transaction that holds an offset of its group before it resumes there.
+     */
+    public ConsumerBuilder<K, V> isolation(Isolation value) {
+        isolation = value;
+        return this;
+    }
+
     /** Sets the maximum number of records that one poll returns. The default is 500. */
     public ConsumerBuilder<K, V> maxPollRecords(int value) {
         maxPollRecords = value;
@@ -173,6 +184,7 @@ public final class ConsumerBuilder<K, V> {
                 outOfRange,
                 maxPollRecords,
                 prefetchBytes,
+                isolation,
                 id == null ? null : new MembershipSettings(id, instanceId, autoCommit, maxPollInterval));
     }
 }

@@ -5,6 +5,7 @@ import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 import io.varve.client.errors.AuthenticationException;
 import io.varve.client.errors.AuthorizationException;
+import io.varve.client.errors.ConcurrentTransactionsException;
 import io.varve.client.errors.CoordinatorLoadInProgressException;
 import io.varve.client.errors.CoordinatorNotAvailableException;
 import io.varve.client.errors.CorruptRecordException;
@@ -21,6 +22,7 @@ import io.varve.client.errors.InconsistentGroupProtocolException;
 import io.varve.client.errors.InvalidConfigurationException;
 import io.varve.client.errors.InvalidGroupIdException;
 import io.varve.client.errors.InvalidPartitionsException;
+import io.varve.client.errors.InvalidPidMappingException;
 import io.varve.client.errors.InvalidProducerEpochException;
 import io.varve.client.errors.InvalidRecordException;
 import io.varve.client.errors.InvalidRegularExpressionException;
@@ -30,6 +32,8 @@ import io.varve.client.errors.InvalidRequestException;
 import io.varve.client.errors.InvalidRequiredAcksException;
 import io.varve.client.errors.InvalidTimestampException;
 import io.varve.client.errors.InvalidTopicException;
+import io.varve.client.errors.InvalidTxnStateException;
+import io.varve.client.errors.InvalidTxnTimeoutException;
 import io.varve.client.errors.LeaderNotAvailableException;
 import io.varve.client.errors.LogTruncationException;
 import io.varve.client.errors.NetworkException;
@@ -40,8 +44,10 @@ import io.varve.client.errors.NotEnoughReplicasAfterAppendException;
 import io.varve.client.errors.NotEnoughReplicasException;
 import io.varve.client.errors.NotLeaderOrFollowerException;
 import io.varve.client.errors.OffsetMetadataTooLargeException;
+import io.varve.client.errors.OffsetMismatchException;
 import io.varve.client.errors.OffsetOutOfRangeException;
 import io.varve.client.errors.OutOfOrderSequenceException;
+import io.varve.client.errors.ProducerFencedException;
 import io.varve.client.errors.QuorumUnavailableException;
 import io.varve.client.errors.RecordTooLargeException;
 import io.varve.client.errors.SerializationException;
@@ -50,6 +56,8 @@ import io.varve.client.errors.StorageException;
 import io.varve.client.errors.ThrottlingQuotaExceededException;
 import io.varve.client.errors.TimeoutException;
 import io.varve.client.errors.TopicExistsException;
+import io.varve.client.errors.TransactionAbortableException;
+import io.varve.client.errors.TransactionalIdNotFoundException;
 import io.varve.client.errors.UnknownLeaderEpochException;
 import io.varve.client.errors.UnknownMemberIdException;
 import io.varve.client.errors.UnknownProducerIdException;
@@ -57,6 +65,7 @@ import io.varve.client.errors.UnknownServerException;
 import io.varve.client.errors.UnknownTopicIdException;
 import io.varve.client.errors.UnknownTopicOrPartitionException;
 import io.varve.client.errors.UnreleasedInstanceIdException;
+import io.varve.client.errors.UnstableOffsetCommitException;
 import io.varve.client.errors.UnsupportedAssignorException;
 import io.varve.client.errors.UnsupportedCompressionTypeException;
 import io.varve.client.errors.UnsupportedVersionException;
@@ -126,6 +135,15 @@ public final class Exceptions {
             Map.entry("GROUP_AUTHORIZATION_FAILED", AuthorizationException::new),
             Map.entry("CLUSTER_AUTHORIZATION_FAILED", AuthorizationException::new),
             Map.entry("TRANSACTIONAL_ID_AUTHORIZATION_FAILED", AuthorizationException::new),
+            Map.entry("INVALID_TXN_STATE", InvalidTxnStateException::new),
+            Map.entry("INVALID_PRODUCER_ID_MAPPING", InvalidPidMappingException::new),
+            Map.entry("INVALID_TRANSACTION_TIMEOUT", InvalidTxnTimeoutException::new),
+            Map.entry("CONCURRENT_TRANSACTIONS", ConcurrentTransactionsException::new),
+            Map.entry("PRODUCER_FENCED", ProducerFencedException::new),
+            Map.entry("TRANSACTION_ABORTABLE", TransactionAbortableException::new),
+            Map.entry("TRANSACTIONAL_ID_NOT_FOUND", TransactionalIdNotFoundException::new),
+            Map.entry("UNSTABLE_OFFSET_COMMIT", UnstableOffsetCommitException::new),
+            Map.entry("OFFSET_MISMATCH", OffsetMismatchException::new),
             Map.entry("NO_OFFSET_FOR_PARTITION", NoOffsetForPartitionException::new),
             Map.entry("SERIALIZATION", SerializationException::new));
 

@@ -3,6 +3,7 @@ package io.varve.client.internal;
 
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
+import io.varve.client.Isolation;
 import io.varve.client.ListedOffset;
 import io.varve.client.Outcome;
 import io.varve.client.Start;
@@ -33,10 +34,12 @@ public final class OffsetLookup {
 
     private final Cluster cluster;
     private final Timer timer;
+    private final Isolation isolation;
     private final long timeoutNanos;
     private final AtomicLong throttledUntilNanos = new AtomicLong(System.nanoTime());
 
-    public OffsetLookup(ClientContext context) {
+    public OffsetLookup(ClientContext context, Isolation isolation) {
+        this.isolation = isolation;
         this.cluster = context.cluster();
         this.timer = context.timer();
         this.timeoutNanos = context.settings().requestTimeout().toNanos();
@@ -138,9 +141,12 @@ public final class OffsetLookup {
                 });
     }
 
-    private static OffsetQuery query(TopicPartition partition, @Nullable Start start) {
+    private OffsetQuery query(TopicPartition partition, @Nullable Start start) {
         OffsetQuery.Builder query =
                 OffsetQuery.newBuilder().setTopic(partition.topic()).setPartition(partition.partition());
+        if (isolation == Isolation.READ_COMMITTED) {
+            query.setIsolation(io.varve.proto.v1.Isolation.ISOLATION_READ_COMMITTED);
+        }
         if (start instanceof Start.Latest) {
             query.setEnd(true);
         } else if (start instanceof Start.At at) {

@@ -7,10 +7,12 @@ import io.varve.client.AdminCluster;
 import io.varve.client.AdminConfigs;
 import io.varve.client.AdminGroups;
 import io.varve.client.AdminPlacement;
+import io.varve.client.AdminTransactions;
 import io.varve.client.ClusterDescription;
 import io.varve.client.CreateTopicResult;
 import io.varve.client.DeleteRecordsResult;
 import io.varve.client.DeleteTopicResult;
+import io.varve.client.Isolation;
 import io.varve.client.ListedOffset;
 import io.varve.client.NewTopic;
 import io.varve.client.ServerInfo;
@@ -27,6 +29,7 @@ import io.varve.client.internal.messages.ConfigMessages;
 import io.varve.client.internal.messages.GroupMessages;
 import io.varve.client.internal.messages.PlacementMessages;
 import io.varve.client.internal.messages.TopicMessages;
+import io.varve.client.internal.messages.TransactionMessages;
 import io.varve.proto.v1.CreatePartitionsRequest;
 import io.varve.proto.v1.CreatePartitionsResult;
 import io.varve.proto.v1.CreateTopicsRequest;
@@ -55,6 +58,8 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     private final PlacementMessages placementMessages;
     private final AccessMessages securityMessages;
     private final TopicMessages topicMessages;
+    private final TransactionMessages transactionMessages;
+    private final AdminTransactions transactions;
 
     public GrpcAdmin(ClientContext context) {
         this.context = context;
@@ -64,6 +69,8 @@ public final class GrpcAdmin implements Admin, AdminMessages {
         this.placementMessages = new PlacementMessages(context);
         this.securityMessages = new AccessMessages(context);
         this.topicMessages = new TopicMessages(context);
+        this.transactionMessages = new TransactionMessages(context);
+        this.transactions = new GrpcTransactions(context, transactionMessages);
         this.cluster = new GrpcCluster(context, clusterMessages);
         this.configs = new GrpcConfigs(context, configMessages);
         this.groups = new GrpcGroups(context, groupMessages);
@@ -88,6 +95,16 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     @Override
     public AdminPlacement placement() {
         return placement;
+    }
+
+    @Override
+    public AdminTransactions transactions() {
+        return transactions;
+    }
+
+    @Override
+    public TransactionMessages transactionMessages() {
+        return transactionMessages;
     }
 
     @Override
@@ -221,7 +238,13 @@ public final class GrpcAdmin implements Admin, AdminMessages {
 
     @Override
     public CompletableFuture<Map<TopicPartition, ListedOffset>> listOffsets(Map<TopicPartition, Start> positions) {
-        return context.toUser(new OffsetLookup(context).find(positions));
+        return listOffsets(positions, Isolation.READ_UNCOMMITTED);
+    }
+
+    @Override
+    public CompletableFuture<Map<TopicPartition, ListedOffset>> listOffsets(
+            Map<TopicPartition, Start> positions, Isolation isolation) {
+        return context.toUser(new OffsetLookup(context, isolation).find(positions));
     }
 
     private CompletableFuture<List<CreateTopicResult>> create(List<NewTopic> topics, boolean validateOnly) {

@@ -45,7 +45,7 @@ final class PositionFinder {
         this.lookup = lookup;
         this.inbox = inbox;
         MembershipSettings group = settings.group();
-        this.stored = group == null ? null : new StoredOffsets(context, group.id());
+        this.stored = group == null ? null : new StoredOffsets(context, group.id(), settings.readsCommitted());
     }
 
     void find(Collection<PartitionCursor> cursors) {

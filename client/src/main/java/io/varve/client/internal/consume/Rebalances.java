@@ -79,7 +79,7 @@ final class Rebalances {
         this.discard = discard;
         this.membership = new GroupMembership(context, group, wake);
         this.commits = new Commits(context, group.id(), membership);
-        this.stored = new StoredOffsets(context, group.id());
+        this.stored = new StoredOffsets(context, group.id(), settings.readsCommitted());
     }
 
     boolean isSubscribed() {

@@ -19,8 +19,11 @@ import java.util.concurrent.CompletableFuture;
 final class StoredOffsets {
     private final ClientContext context;
     private final String group;
+    private final boolean stable;
 
-    StoredOffsets(ClientContext context, String group) {
+    /** @param stable whether an offset that is part of an open transaction fails with UNSTABLE_OFFSET_COMMIT (T22) */
+    StoredOffsets(ClientContext context, String group, boolean stable) {
+        this.stable = stable;
         this.context = context;
         this.group = group;
     }
@@ -30,7 +33,8 @@ final class StoredOffsets {
         if (partitions.isEmpty()) { // which would mean all to the node
             return CompletableFuture.completedFuture(Map.of());
         }
-        FetchOffsetsRequest.Builder request = FetchOffsetsRequest.newBuilder().setGroup(group);
+        FetchOffsetsRequest.Builder request =
+                FetchOffsetsRequest.newBuilder().setGroup(group).setRequireStable(stable);
         partitions.forEach(
                 p -> request.addPartitionsBuilder().setTopic(p.topic()).setPartition(p.partition()));
         return context.cluster()

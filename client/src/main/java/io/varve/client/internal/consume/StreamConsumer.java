@@ -63,7 +63,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V> {
     public StreamConsumer(ClientContext context, ConsumerSettings settings, Serde<K> keySerde, Serde<V> valueSerde) {
         this.context = context;
         this.settings = settings;
-        this.lookup = new OffsetLookup(context);
+        this.lookup = new OffsetLookup(context, settings.isolation());
         this.subscriptions = new Subscriptions(context, settings, lookup, counts);
         this.decoder = new RecordDecoder<>(keySerde, valueSerde, counts);
         MembershipSettings group = settings.group();

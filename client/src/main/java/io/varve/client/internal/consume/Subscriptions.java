@@ -331,7 +331,10 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
                         .setOffset(cursor.fetchOffset)
                         .setLastReadEpoch(cursor.lastFetchedEpoch)
                         .setCurrentLeaderEpoch(partition.getLeaderEpoch())
-                        .setIsolation(Isolation.ISOLATION_READ_UNCOMMITTED)
+                        .setIsolation(
+                                settings.readsCommitted()
+                                        ? Isolation.ISOLATION_READ_COMMITTED
+                                        : Isolation.ISOLATION_READ_UNCOMMITTED)
                         .setRack(context.settings().rack())
                         .setCreditBytes(credit)
                         .build());

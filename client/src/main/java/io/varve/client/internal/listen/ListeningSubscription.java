@@ -118,6 +118,7 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
                         settings.outOfRange(),
                         perPoll,
                         settings.prefetchBytes(),
+                        settings.isolation(),
                         new MembershipSettings(member.id(), member.instanceId(), false, member.maxPollInterval())),
                 Serde.bytes(),
                 Serde.bytes()));

@@ -23,4 +23,6 @@ public interface AdminMessages {
     AccessMessages securityMessages();
 
     TopicMessages topicMessages();
+
+    TransactionMessages transactionMessages();
 }
