@@ -38,6 +38,7 @@ public final class Chunk {
     private final short producerEpoch;
     private final int baseSequence;
     private final boolean control;
+    private final boolean transactional;
     private long baseOffset;
     private int leaderEpoch;
     private long maxTimestamp;
@@ -54,6 +55,7 @@ public final class Chunk {
         producerEpoch = BatchHeader.producerEpoch(bytes, 0);
         baseSequence = BatchHeader.baseSequence(bytes, 0);
         control = BatchHeader.isControl(bytes, 0);
+        transactional = BatchHeader.isTransactional(bytes, 0);
         baseOffset = BatchHeader.baseOffset(bytes, 0);
         leaderEpoch = BatchHeader.partitionLeaderEpoch(bytes, 0);
         maxTimestamp = BatchHeader.maxTimestamp(bytes, 0);
@@ -202,6 +204,12 @@ public final class Chunk {
         return baseSequence;
     }
 
+    /** Returns whether the batch belongs to a transaction. A marker does. */
+    public boolean isTransactional() {
+        return transactional;
+    }
+
+    /** Returns whether the batch is a transaction marker. */
     public boolean isControl() {
         return control;
     }

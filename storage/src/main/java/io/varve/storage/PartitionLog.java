@@ -73,6 +73,9 @@ public interface PartitionLog {
      */
     long tombstoneHorizon();
 
+    /** Returns the offset below which this replica has compacted the log. No aborted record is left there (T19). */
+    long compactedEndOffset();
+
     /** Returns the first offset that is served. */
     long logStartOffset();
 
@@ -144,7 +147,7 @@ public interface PartitionLog {
 
     /**
      * Visits, in order, the header of every written batch that ends above {@code fromOffset}. The producer state is
-     * rebuilt from these headers (P41).
+     * rebuilt from these headers (P41). A control batch is visited whole, after its CRC was checked (T17).
      */
     void replayBatches(long fromOffset, BatchVisitor visitor) throws LogException;
 
@@ -191,6 +194,9 @@ public interface PartitionLog {
      */
     void writeProducerSnapshot(long endOffset, ByteBuffer state) throws LogException;
 
+    /** Returns the files in which this log's aborted transactions are stored (T18). */
+    AbortedFiles abortedFiles();
+
     /**
      * Returns the log start offset that retention calls for. It is at least {@link #logStartOffset()}, and retention
      * never deletes records at or above {@code highWatermark} (P37, I25).
@@ -223,13 +229,13 @@ public interface PartitionLog {
 
     /**
      * Removes all records from {@code offset} on, including the whole batch that contains it (P10), along with their
-     * index entries, epochs and producer snapshots. The high watermark and the recovery point are lowered durably
+     * index entries, epochs, producer snapshots and files of aborted ranges. The high watermark and the recovery point are lowered durably
      * first. No chunk may be staged. Completes with the new log end offset.
      */
     CompletableFuture<Long> truncateTo(long offset);
 
     /**
-     * Deletes all records, epochs and producer snapshots, and sets the log start offset, the log end offset and the
+     * Deletes all records and everything derived from them, and sets the log start offset, the log end offset and the
      * high watermark to {@code offset}, which may be any offset (P8). No chunk may be staged. Completes with
      * {@code offset}.
      *

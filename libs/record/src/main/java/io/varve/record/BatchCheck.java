@@ -26,7 +26,7 @@ public record BatchCheck(Kind kind, String detail) {
         /** Record count and last offset delta do not fit each other. */
         BAD_COUNT,
         BAD_CODEC,
-        /** A producer sent a transactional or control batch. */
+        /** A producer sent a control batch, or a transactional batch without a producer id. */
         BAD_ATTRIBUTES,
         /** A producer id without an epoch or without a sequence. */
         BAD_PRODUCER,
@@ -39,9 +39,6 @@ public record BatchCheck(Kind kind, String detail) {
     }
 
     private static final BatchCheck VALID = new BatchCheck(Kind.VALID, "");
-
-    /** There are no transactions. {@link ProducedHeader} clears the other attributes that are not the producer's to set. */
-    private static final int REFUSED_ATTRIBUTES = BatchHeader.TRANSACTIONAL_BIT | BatchHeader.CONTROL_BIT;
 
     public boolean isValid() {
         return kind == Kind.VALID;
@@ -92,7 +89,7 @@ public record BatchCheck(Kind kind, String detail) {
         return checkFields(b, at);
     }
 
-    /** {@link #check} for what a producer sends: exactly one batch of at least one record, dense offsets, and not part of a transaction. */
+    /** {@link #check} for what a producer sends: exactly one batch of at least one record, dense offsets, and not a control batch. */
     public static BatchCheck checkProduced(ByteBuffer b, int at, int availableBytes, int maxBatchBytes) {
         BatchCheck check = check(b, at, availableBytes, maxBatchBytes);
         if (!check.isValid()) {
@@ -104,12 +101,13 @@ public record BatchCheck(Kind kind, String detail) {
                     Kind.NOT_ONE_BATCH,
                     "the batch has " + sizeBytes + " bytes, but the field that contains it has " + availableBytes);
         }
-        int attributes = BatchHeader.attributes(b, at);
-        if ((attributes & REFUSED_ATTRIBUTES) != 0) {
+        if (BatchHeader.isControl(b, at)) {
+            return failed(Kind.BAD_ATTRIBUTES, "the batch is a control batch, which only the cluster may write");
+        }
+        if (BatchHeader.isTransactional(b, at) && BatchHeader.producerId(b, at) < 0) {
             return failed(
                     Kind.BAD_ATTRIBUTES,
-                    "attributes 0x" + Integer.toHexString(attributes & 0xffff)
-                            + " mark a transactional or control batch, and transactions are not supported");
+                    "the batch is transactional but has no producer id: initialize transactions before sending");
         }
         int count = BatchHeader.recordCount(b, at);
         int lastOffsetDelta = BatchHeader.lastOffsetDelta(b, at);

@@ -175,6 +175,14 @@ public final class BatchHeader {
         b.putInt(at + CRC_AT, computeCrc(b, at));
     }
 
+    /** Stamps the producer's fields, sets or clears the transactional flag, and recomputes the CRC. */
+    public static void setProducer(
+            ByteBuffer b, int at, long producerId, short producerEpoch, int baseSequence, boolean transactional) {
+        int others = attributes(b, at) & ~TRANSACTIONAL_BIT;
+        b.putShort(at + ATTRIBUTES_AT, (short) (transactional ? others | TRANSACTIONAL_BIT : others));
+        setProducer(b, at, producerId, producerEpoch, baseSequence);
+    }
+
     /** CRC32C of the bytes from attributes to the end of the batch, as its length field says. Copies nothing of a heap or a direct buffer. */
     public static int computeCrc(ByteBuffer b, int at) {
         int from = at + ATTRIBUTES_AT;

@@ -43,7 +43,7 @@ public final class BatchReader implements Iterator<LogRecord> {
         return new BatchReader(run, maxDecompressedBytes, false);
     }
 
-    /** Everything, for tools; {@link #isControl} tells which records are the cluster's. */
+    /** Everything, for tools and coordinators; {@link #isControl} tells which records are the cluster's. */
     public static BatchReader withControl(ByteBuffer run, int maxDecompressedBytes) {
         return new BatchReader(run, maxDecompressedBytes, true);
     }
@@ -91,6 +91,26 @@ public final class BatchReader implements Iterator<LogRecord> {
     /** Whether the record last given out is of a control batch. */
     public boolean isControl() {
         return BatchHeader.isControl(bytes, openAt);
+    }
+
+    /** Returns the marker that the last returned record contains, or null if it is a data record. */
+    public @Nullable TransactionMarker marker() {
+        return TransactionMarker.decode(bytes, openAt);
+    }
+
+    /** Returns whether the last returned record belongs to a transaction. A marker does. */
+    public boolean isTransactional() {
+        return BatchHeader.isTransactional(bytes, openAt);
+    }
+
+    /** Returns the producer id of the last returned record, or {@link BatchHeader#NO_PRODUCER_ID}. */
+    public long producerId() {
+        return BatchHeader.producerId(bytes, openAt);
+    }
+
+    /** Returns the producer epoch of the last returned record, or {@link BatchHeader#NO_PRODUCER_EPOCH}. */
+    public short producerEpoch() {
+        return BatchHeader.producerEpoch(bytes, openAt);
     }
 
     private void openBatch() {

@@ -23,7 +23,7 @@ public final class ProducedHeader {
      *
      * <ul>
      *   <li>A batch without a producer id gets -1 as id, epoch and sequence.
-     *   <li>All attributes but the codec are cleared: the topic decides the timestamp type.
+     *   <li>All attributes but the codec and the transactional flag are cleared: the topic decides the timestamp type.
      *   <li>An implausible max timestamp is computed from the records. If they have no timestamp, or are too large to decompress, it is {@code nowMillis},
      *       so that retention counts from their arrival.
      * </ul>
@@ -33,7 +33,8 @@ public final class ProducedHeader {
      */
     public static void normalize(ByteBuffer b, int at, long nowMillis, boolean verifyUnlessCurrent) {
         long max = maxTimestamp(b, at, nowMillis, verifyUnlessCurrent);
-        short attributes = (short) (BatchHeader.attributes(b, at) & BatchHeader.CODEC_MASK);
+        short attributes =
+                (short) (BatchHeader.attributes(b, at) & (BatchHeader.CODEC_MASK | BatchHeader.TRANSACTIONAL_BIT));
         boolean changed = max != BatchHeader.maxTimestamp(b, at) || attributes != BatchHeader.attributes(b, at);
         if (changed) {
             b.putLong(at + BatchHeader.MAX_TIMESTAMP_AT, max);

@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The end of a transaction in one partition, which is stored as Kafka's control batch (T12). <i>Immutable.</i> */
 public record TransactionMarker(long producerId, short producerEpoch, boolean commit, int coordinatorEpoch) {
+    /** The size of the control batch. */
+    public static final int SIZE_BYTES = 78;
+
     private static final short VERSION = 0;
     private static final short ABORT = 0;
     private static final short COMMIT = 1;

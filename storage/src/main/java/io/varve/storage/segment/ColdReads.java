@@ -130,7 +130,11 @@ final class ColdReads {
                     if (walk.nextOffset() > end) {
                         return end;
                     }
-                    visitor.visit(walk.header(), walk.at());
+                    if (BatchHeader.isControl(walk.header(), walk.at())) { // T17
+                        visitor.visit(checkedMarker(segment, walk), 0);
+                    } else {
+                        visitor.visit(walk.header(), walk.at());
+                    }
                     walk.step();
                 }
                 if (walk.problem() != null) {
@@ -139,6 +143,16 @@ final class ColdReads {
                 return walk.offset();
             });
         }
+    }
+
+    /** Returns the whole batch at which the walk stands, from index 0. It must be as small as a marker. */
+    ByteBuffer checkedMarker(Segment segment, HeaderWalk walk) throws IOException {
+        ByteBuffer batch = walk.smallBatch();
+        String problem = BatchVerdict.problem(batch, 0, batch.limit(), Integer.MAX_VALUE, walk.offset(), state.chain());
+        if (problem != null) {
+            throw finder.damaged(segment, walk.offset(), walk.position(), problem);
+        }
+        return batch;
     }
 
     <T> T in(Segment segment, Reading<T> reading) throws LogException {

@@ -124,6 +124,18 @@ final class HeaderWalk {
         return BatchTimes.newestOfStored(batch.clear(), 0);
     }
 
+    /**
+     * Returns the whole batch, unchecked, from index 0. It is meant for markers: a batch that is larger than a block is cut short, so that a damaged
+     * length allocates nothing and fails the check.
+     */
+    ByteBuffer smallBatch() throws IOException {
+        if (at() + (long) sizeBytes > block.limit()) {
+            block.limit(0);
+            load();
+        }
+        return block.slice(at(), Math.min(sizeBytes, block.limit() - at()));
+    }
+
     int leaderEpoch() {
         return BatchHeader.partitionLeaderEpoch(block, at());
     }

@@ -233,6 +233,7 @@ final class LogChanges {
     private void deleteGone() {
         try {
             removeGone();
+            new LogAbortedFiles(state, producers).deleteBelowStart();
         } catch (IOException e) {
             LOG.warn("log {}: could not delete old segments; the next start deletes them: {}", state.id, e.toString());
         }

@@ -102,6 +102,10 @@ public final class LogCheck {
                         "the producer snapshot cannot be read",
                         "the producer state is rebuilt from an older snapshot and a longer replay");
             }
+        } else if (SegmentNames.offset(name, SegmentNames.ABORTED).isPresent()) {
+            aborted(
+                    log.resolve(name),
+                    SegmentNames.offset(name, SegmentNames.ABORTED).getAsLong());
         } else if (!segment && !index && !name.equals(DamageMark.NAME)) {
             check.found(new Finding(
                     log.resolve(name),
@@ -110,6 +114,16 @@ public final class LogCheck {
                     -1,
                     "the file does not belong to a log or is incomplete",
                     "the node ignores it"));
+        }
+    }
+
+    private void aborted(Path path, long endOffset) throws IOException {
+        check.read(size(path), 0);
+        if (!AbortedFileFormat.isIntact(files, path, endOffset)) {
+            rebuilt(
+                    path,
+                    "the list of aborted transactions cannot be read",
+                    "the node rebuilds it from the log when a consumer needs it");
         }
     }
 

@@ -81,6 +81,7 @@ final class LogScrub {
     private void scrubSnapshots() throws LogException {
         try {
             producers.deleteDamaged();
+            new LogAbortedFiles(state, producers).deleteDamaged();
         } catch (IOException e) {
             throw LogException.of("log " + state.id + ": deleting damaged producer snapshots", e);
         }

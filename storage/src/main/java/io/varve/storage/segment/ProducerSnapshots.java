@@ -8,10 +8,8 @@ import io.varve.storage.file.SmallFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -99,12 +97,17 @@ final class ProducerSnapshots {
         return found;
     }
 
-    /** Durably: one that came back would describe other records. */
+    /**
+     * Deletes the snapshots and the files of aborted ranges that reach beyond {@code endOffset}. The deletion is durable, because a file that
+     * reappeared would describe other records.
+     */
     synchronized void deleteAbove(long endOffset) throws IOException {
         boolean any = false;
-        for (long end : ends()) {
+        for (String name : files.exists(state.directory) ? files.list(state.directory) : List.<String>of()) {
+            long end = SegmentNames.offset(name, SegmentNames.PRODUCERS)
+                    .orElse(SegmentNames.offset(name, SegmentNames.ABORTED).orElse(-1));
             if (end > endOffset) {
-                delete(end);
+                files.delete(state.directory.resolve(name));
                 any = true;
             }
         }
@@ -148,15 +151,6 @@ final class ProducerSnapshots {
     }
 
     private List<Long> ends() throws IOException {
-        List<Long> ends = new ArrayList<>();
-        if (files.exists(state.directory)) {
-            for (String name : files.list(state.directory)) {
-                OptionalLong end = SegmentNames.offset(name, SegmentNames.PRODUCERS);
-                if (end.isPresent()) {
-                    ends.add(end.getAsLong());
-                }
-            }
-        }
-        return ends;
+        return SegmentNames.offsets(files, state.directory, SegmentNames.PRODUCERS);
     }
 }

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
+import io.varve.storage.file.FileStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.OptionalLong;
 
 /** File names inside a log's directory: an offset of twenty digits and what the file is. */
@@ -9,6 +14,7 @@ final class SegmentNames {
     static final String INDEX = ".index";
     static final String TIME_INDEX = ".timeindex";
     static final String PRODUCERS = ".producers";
+    static final String ABORTED = ".aborted";
     static final String TEMPORARY = ".tmp";
     /** What compaction writes, until it is whole. */
     static final String COMPACTING = ".compacting.tmp";
@@ -37,6 +43,17 @@ final class SegmentNames {
 
     static OptionalLong swapEnd(String name) {
         return name.length() > DIGITS ? offset(name.substring(DIGITS + 1), SWAP) : OptionalLong.empty();
+    }
+
+    /** Returns the ascending offsets in the names of the directory's files with this suffix. */
+    static List<Long> offsets(FileStore files, Path directory, String suffix) throws IOException {
+        List<Long> offsets = new ArrayList<>();
+        if (files.exists(directory)) {
+            for (String name : files.list(directory)) {
+                offset(name, suffix).ifPresent(offsets::add);
+            }
+        }
+        return offsets;
     }
 
     /** The offset in the name of a file with this suffix; empty for every other name. */

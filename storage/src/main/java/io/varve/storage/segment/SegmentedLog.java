@@ -3,6 +3,7 @@ package io.varve.storage.segment;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.varve.storage.AbortedFiles;
 import io.varve.storage.BatchVisitor;
 import io.varve.storage.Chunk;
 import io.varve.storage.CompactionPass;
@@ -252,6 +253,11 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
+    public AbortedFiles abortedFiles() {
+        return new LogAbortedFiles(state, producers);
+    }
+
+    @Override
     public void checkProducersAtStart() throws LogException {
         Optional<Damage> damage;
         try {
@@ -329,6 +335,11 @@ public final class SegmentedLog implements PartitionLog {
             return Optional.empty();
         }
         return Optional.of(new LogCompaction(state, writer, reads, plan.get(), request));
+    }
+
+    @Override
+    public long compactedEndOffset() {
+        return state.compaction.mark().compactedTo();
     }
 
     @Override
