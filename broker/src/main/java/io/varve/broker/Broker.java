@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker;
 
+import io.varve.broker.transaction.TransactionOperations;
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.AdminOperations;
 import io.varve.broker.admin.MetadataWatchers;
@@ -32,8 +33,18 @@ public record Broker(
         DataPlane data,
         AdminOperations admin,
         MetadataWatchers watchers,
-        GroupOperations groups,
-        Diagnostics diagnostics) {
+        Coordinators coordinators, Diagnostics diagnostics) {
+    /** The operations that coordinators serve. */
+    public record Coordinators(GroupOperations groups, TransactionOperations transactions) {}
+
+    public GroupOperations groups() {
+        return coordinators.groups();
+    }
+
+    public TransactionOperations transactions() {
+        return coordinators.transactions();
+    }
+
 
     /** Assembles the control side around the data plane. Closing {@link #watchers} stops the one thread that this starts. */
     public static Broker create(
@@ -43,7 +54,7 @@ public record Broker(
             DataPlane data,
             PartitionLookup partitions,
             LocalGroups localGroups,
-            InternalTopicCreator offsetsTopic,
+            InternalTopicCreator offsetsTopic, TransactionOperations transactions,
             TaskWatch tasks) {
         var admin =
                 AdminOperations.create(context, access, data.queries(), new RecordDeletions(data), offsetsTopic::ready);
@@ -56,9 +67,7 @@ public record Broker(
                 authentication,
                 data,
                 admin,
-                watchers,
-                groups,
-                new Diagnostics(context, groups));
+                watchers, new Coordinators(groups, transactions), new Diagnostics(context, groups));
     }
 
     /** The node calls this for every new image, on any thread. It never blocks. */

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.storage.LogId;
+import io.varve.broker.transaction.TransactionAccess;
+import io.varve.replication.CoordinatorCheck;
+import io.varve.broker.transaction.WriteAdmissions;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.error.BrokerException;
@@ -151,7 +155,7 @@ public final class Appender implements AutoCloseable {
             TopicImage image = topic.image();
             charge(pending, bytes.readableBytes(), reservedBytes > 0);
             pending.partition = partition(image, batch.partition());
-            check(pending.partition, batch, options);
+            check(pending.partition, batch, options, pending);
         } catch (RuntimeException e) {
             bytes.release();
             pending.fail(BrokerException.errorOf(e));
@@ -205,7 +209,7 @@ public final class Appender implements AutoCloseable {
     }
 
     /** Also normalizes the batch's header in place. */
-    private void check(Partition partition, ProduceBatch batch, AppendOptions options) {
+    private void check(Partition partition, ProduceBatch batch, AppendOptions options, PendingAppend pending) {
         if (batch.acks() == Acks.ACKS_UNSPECIFIED || batch.acks() == Acks.UNRECOGNIZED) {
             throw refused(
                     ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS,
@@ -227,13 +231,55 @@ public final class Appender implements AutoCloseable {
         if (!check.isValid()) {
             throw new BrokerException(PartitionErrors.of(check.kind(), check.detail(), partition.name()));
         }
+        if (BatchHeader.isTransactional(bytes, 0)) {
+            pending.coordinatorCheck = coordinatorCheck(partition, batch, bytes, options);
+        }
+        Long expectedEndOffset = batch.terms().expectedEndOffset();
+        if (expectedEndOffset != null) {
+            checkCondition(partition, batch, expectedEndOffset, pending.coordinatorCheck != null);
+            pending.expectedEndOffset = expectedEndOffset;
+        }
         try {
-            ProducedHeader.normalize(bytes, 0, System.currentTimeMillis(), options.verifiesMaxTimestamp());
+ ProducedHeader.normalize(bytes, 0, System.currentTimeMillis(), options.verifiesMaxTimestamp());
         } catch (InvalidBatchException e) {
             throw refused(
                     ErrorReason.ERROR_REASON_INVALID_RECORD,
                     partition,
                     "the records cannot be read: " + e.getMessage());
+        }
+    }
+
+    /** T4, T23, T24. As in Kafka, a missing id counts as a denied one. */
+    private CoordinatorCheck coordinatorCheck(Partition partition, ProduceBatch batch, ByteBuffer bytes, AppendOptions options) {
+        String id = options.transactionalId();
+        if (id == null) {
+            throw refused(ErrorReason.ERROR_REASON_TRANSACTIONAL_ID_AUTHORIZATION_FAILED, partition,
+                    "the batch is transactional, but its request has no transactional id");
+        }
+        TransactionAccess.requireWrite(topics.caller(), plane.lookup.image(), id);
+        requireAcksAll(partition, batch, "a transactional batch");
+        long producerId = BatchHeader.producerId(bytes, 0);
+        short epoch = BatchHeader.producerEpoch(bytes, 0);
+        LogId log = partition.id();
+        return plane.admissions.check(() ->
+                WriteAdmissions.request(id, producerId, epoch, log.topicId(), log.partition(), options.addsPartition()));
+    }
+
+    /** T24, T25. */
+    private void checkCondition(Partition partition, ProduceBatch batch, long expectedEndOffset, boolean isTransactional) {
+        TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");
+        requireAcksAll(partition, batch, "a conditional append");
+        if (isTransactional) {
+            throw refused(ErrorReason.ERROR_REASON_INVALID_REQUEST, partition, "a batch in a transaction cannot have an expected end offset");
+        }
+        if (expectedEndOffset < 0) {
+            throw refused(ErrorReason.ERROR_REASON_INVALID_REQUEST, partition, "expected_end_offset must be 0 or more, but is " + expectedEndOffset);
+        }
+    }
+
+    private static void requireAcksAll(Partition partition, ProduceBatch batch, String subject) {
+        if (batch.acks() != Acks.ACKS_ALL) {
+            throw refused(ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS, partition, subject + " needs ACKS_ALL, but has " + batch.acks());
         }
     }
 
@@ -301,23 +347,30 @@ public final class Appender implements AutoCloseable {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         Objects.requireNonNull(pending.partition)
                 .append(new Append(
-                        Chunk.of(bytes), acks, batch.leaderEpoch(), deadlineNanos, pending, options.resumesSequence()));
+                        Chunk.of(bytes), acks, batch.leaderEpoch(), deadlineNanos, pending, options.resumesSequence(), pending.coordinatorCheck, pending.expectedEndOffset));
     }
 
     void appended(PendingAppend pending, long nanos) {
         account.release(pending.chargedBytes);
         plane.times.appended(nanos);
+if (pending.expectedEndOffset != Append.ANY_OFFSET) {
+plane.times.conditionalAppend(null);
+}
     }
 
     Error failed(PendingAppend pending, Error error) {
         account.release(pending.chargedBytes);
+        if (pending.expectedEndOffset != Append.ANY_OFFSET) {
+            plane.times.conditionalAppend(error.getReason());
+        }
         countRefusal(error);
         return pending.partition == null ? error : plane.lookup.withLeader(error, pending.partition);
     }
 
     /** Counts and logs a batch that the listener could not decode. Any thread. */
     public void countRefusal(Error error) {
-        if (path != null) {
+        // A condition that does not hold is an answer, not a fault of the client.
+if (path != null && error.getReason() != ErrorReason.ERROR_REASON_OFFSET_MISMATCH) {
             plane.refusals.failed(new RefusedBatches.Sender(path, topics.caller()), error);
         }
     }

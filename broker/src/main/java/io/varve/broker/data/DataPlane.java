@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.security.Caller;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class DataPlane {
     final PartitionLookup lookup;
     final PeerCalls peers;
+    final WriteAdmissions admissions;
     final AppendGate disk;
     final DataTimes times;
     final RefusedBatches refusals;
@@ -29,16 +31,16 @@ public final class DataPlane {
             ProducerIds producerIds,
             DataResources resources,
             DataLimits limits,
-            DataTimes times,
-            RefusedBatches refusals) {
+            DataMetrics metrics, WriteAdmissions admissions) {
         this.lookup = lookup;
         this.peers = peers;
         this.disk = disk;
         this.producerIds = producerIds;
         this.resources = resources;
         this.limits = limits;
-        this.times = times;
-        this.refusals = refusals;
+        this.admissions = admissions;
+this.times = metrics.times();
+        this.refusals = metrics.refusals();
         this.produceBudget = new MemoryBudget(MemoryBudget.Kind.PRODUCE, limits.produceBudgetBytes(), resources);
         this.readBudget = new MemoryBudget(MemoryBudget.Kind.READ, limits.readBudgetBytes(), resources);
         this.queries = new PartitionQueries(lookup, peers);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import org.jspecify.annotations.Nullable;
+import io.varve.proto.v1.ErrorReason;
 /**
  * Receives the latencies of appends and reads, once per batch or delivery. The node implements this interface for its
  * metrics. Its methods are called on loops, and must not block. <i>Thread-safe.</i>
@@ -11,4 +13,11 @@ public interface DataTimes {
 
     /** Records the time that it took to read committed batches from memory or from the disk. */
     void read(long nanos);
+
+    /**
+     * Counts the result of a conditional append.
+     *
+     * @param failure null if the batch was appended
+     */
+    default void conditionalAppend(@Nullable ErrorReason failure) {}
 }

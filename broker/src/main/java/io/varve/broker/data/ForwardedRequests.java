@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.proto.v1.AppendIfResponse;
+import io.varve.proto.v1.AppendIfRequest;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
 import io.varve.proto.internal.v1.ForwardAppendRequest;
@@ -44,6 +46,13 @@ public final class ForwardedRequests {
                         plane.resources().calls())
                 .thenApply(done ->
                         ForwardAppendResponse.newBuilder().setResponse(done).build());
+    }
+
+    public CompletableFuture<AppendIfResponse> appendIf(AppendIfRequest forwarded, Duration timeout) {
+        AppendIfRequest request = forwarded.toBuilder().setAllowForward(false).build();
+        Caller caller = caller(timeout);
+        return arrival(request.getTopic(), request.getPartition())
+                .thenComposeAsync(here -> plane.appends().appendIf(caller, request, null), plane.resources().calls());
     }
 
     /** Opens the session for one {@link #read}. It ignores stalls, because the call's deadline ends them. */

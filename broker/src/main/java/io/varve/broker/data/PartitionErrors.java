@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.replication.Append;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -33,6 +34,19 @@ final class PartitionErrors {
                 : error.toBuilder()
                         .putMetadata(TIMESTAMP, Long.toString(rejected.timestampMillis()))
                         .build();
+    }
+
+    /** @param expectedEndOffset the batch's condition, or {@link Append#ANY_OFFSET} */
+    static Error of(AppendResult.Rejected rejected, long expectedEndOffset) {
+        boolean isCondition = expectedEndOffset != Append.ANY_OFFSET
+                && (rejected.reason() == RejectReason.OFFSET_MISMATCH || rejected.reason() == RejectReason.OFFSET_OUT_OF_RANGE);
+        return isCondition
+                ? of(rejected).toBuilder()
+                        .setHint("read the partition up to its end, and decide again")
+                        .putMetadata("expected", Long.toString(expectedEndOffset))
+                        .putMetadata("actual", Long.toString(rejected.endOffset()))
+                        .build()
+                : of(rejected);
     }
 
     static Error of(AppendResult.Indeterminate unknown) {
@@ -102,6 +116,8 @@ final class PartitionErrors {
                 RejectReason.DISK_FULL,
                 "delete topics, lower their retention, or give the node a larger disk; producers then"
                         + " resume automatically");
+        hints.put(RejectReason.PRODUCER_FENCED, "close this producer: a newer instance has fenced it");
+        hints.put(RejectReason.TRANSACTION_ABORTABLE, "abort the transaction, and repeat its work");
         hints.put(RejectReason.KAFKA_STORAGE_ERROR, "check the node's log");
         hints.put(RejectReason.THROTTLING_QUOTA_EXCEEDED, "try again with fewer batches in flight");
         hints.put(RejectReason.OFFSET_OUT_OF_RANGE, "read from the beginning or the end of the partition");

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.replication.ReadIsolation;
+import io.varve.proto.v1.Isolation;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.peer.PeerCalls;
@@ -56,6 +58,11 @@ public final class PartitionQueries {
     public record Target(String topic, int partition, int leaderEpoch) {}
 
     public CompletableFuture<OffsetAnswer.Found> offset(Caller caller, Target target, Position position) {
+        return offset(caller, target, position, ReadIsolation.UNCOMMITTED);
+    }
+
+    /** For a committed reader, the partition ends at its last stable offset (T16). */
+    public CompletableFuture<OffsetAnswer.Found> offset(Caller caller, Target target, Position position, ReadIsolation isolation) {
         return ask(
                 caller,
                 Operation.OPERATION_DESCRIBE,
@@ -64,18 +71,23 @@ public final class PartitionQueries {
                         partition,
                         switch (position) {
                             case EARLIEST -> partition.beginning();
-                            case LATEST -> partition.end();
-                            case MAX_TIMESTAMP -> partition.atNewestTime();
+                            case LATEST -> partition.end(isolation);
+                            case MAX_TIMESTAMP -> partition.atNewestTime(isolation);
                         }));
     }
 
     /** The first record that is at least this new; the end, without a timestamp, if there is none. */
     public CompletableFuture<OffsetAnswer.Found> offset(Caller caller, Target target, long timestampMillis) {
+        return offset(caller, target, timestampMillis, ReadIsolation.UNCOMMITTED);
+    }
+
+    /** As above, among the records that a reader with this isolation may see. */
+    public CompletableFuture<OffsetAnswer.Found> offset(Caller caller, Target target, long timestampMillis, ReadIsolation isolation) {
         return ask(
                 caller,
                 Operation.OPERATION_DESCRIBE,
                 target,
-                partition -> found(partition, partition.at(timestampMillis)));
+                partition -> found(partition, partition.at(timestampMillis, isolation)));
     }
 
     /** Where the records of a leader epoch end. A consumer detects truncation with it. */
@@ -152,8 +164,8 @@ public final class PartitionQueries {
                                 partition,
                                 switch (query.getPositionCase()) {
                                     case BEGINNING -> partition.beginning();
-                                    case END -> partition.end();
-                                    case TIMESTAMP_MS -> partition.at(query.getTimestampMs());
+                                    case END -> partition.end(isolation(query.getIsolation()));
+                                    case TIMESTAMP_MS -> partition.at(query.getTimestampMs(), isolation(query.getIsolation()));
                                     case OFFSET -> RecordTimes.of(partition, query.getOffset());
                                     case POSITION_NOT_SET ->
                                         throw new BrokerException(
@@ -170,6 +182,16 @@ public final class PartitionQueries {
                                 .setTimestampMs(found.timestampMillis())
                                 .setLeaderEpoch(found.leaderEpoch())
                                 .build());
+    }
+
+    /** @throws BrokerException for a level that this release does not know */
+    public static ReadIsolation isolation(Isolation requested) {
+        return switch (requested) {
+            case ISOLATION_READ_COMMITTED -> ReadIsolation.COMMITTED;
+            case ISOLATION_READ_UNCOMMITTED, ISOLATION_UNSPECIFIED -> ReadIsolation.UNCOMMITTED;
+            case UNRECOGNIZED -> throw new BrokerException(ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    "isolation must be ISOLATION_READ_UNCOMMITTED or ISOLATION_READ_COMMITTED");
+        };
     }
 
     private static OffsetResult.Builder result(OffsetQuery query) {

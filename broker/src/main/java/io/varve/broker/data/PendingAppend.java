@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.replication.Append;
+import io.varve.replication.CoordinatorCheck;
 import io.varve.proto.v1.Error;
 import io.varve.replication.AppendCompletion;
 import io.varve.replication.AppendResult;
@@ -21,6 +23,11 @@ public abstract class PendingAppend implements AppendCompletion {
     @Nullable
     Partition partition;
 
+    /** Null unless the batch is transactional. */
+    @Nullable
+    CoordinatorCheck coordinatorCheck;
+
+    long expectedEndOffset = Append.ANY_OFFSET;
     int chargedBytes;
 
     /** The batch is as durable as its acks asked for. */
@@ -40,7 +47,7 @@ public abstract class PendingAppend implements AppendCompletion {
             Objects.requireNonNull(appender).appended(this, System.nanoTime() - arrivedNanos);
             onAppended(appended);
         } else if (result instanceof AppendResult.Rejected rejected) {
-            fail(PartitionErrors.of(rejected));
+            fail(PartitionErrors.of(rejected, expectedEndOffset));
         } else {
             fail(PartitionErrors.of((AppendResult.Indeterminate) result));
         }

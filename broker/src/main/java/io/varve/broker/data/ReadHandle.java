@@ -83,6 +83,10 @@ public final class ReadHandle implements AutoCloseable {
         return partition.highWatermark();
     }
 
+    public long lastStableOffset() {
+        return partition.lastStableOffset();
+    }
+
     public long logStartOffset() {
         return partition.status().positions().logStartOffset();
     }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.proto.v1.AppendIfResponse;
+import io.varve.broker.transaction.TransactionAccess;
+import io.varve.proto.v1.AppendIfRequest;
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.error.BrokerException;
@@ -49,31 +52,54 @@ public final class RecordAppends {
 
     /** The future completes on any thread, and fails with a {@link BrokerException}. */
     public CompletableFuture<AppendResponse> append(Caller caller, AppendRequest request) {
-        return append(caller, request, RefusedBatches.Path.GRPC_UNARY);
+        return append(caller, request, null, RefusedBatches.Path.GRPC_UNARY);
+    }
+
+    /** As {@link #append}, but only if the partition ends at the expected offset (T25). */
+    public CompletableFuture<AppendIfResponse> appendIf(Caller caller, AppendIfRequest request) {
+        return appendIf(caller, request, RefusedBatches.Path.GRPC_UNARY);
+    }
+
+    /** @param path null if another node counts the refusals */
+    CompletableFuture<AppendIfResponse> appendIf(Caller caller, AppendIfRequest request, RefusedBatches.@Nullable Path path) {
+        AppendRequest plain = AppendRequest.newBuilder()
+                .setTopic(request.getTopic())
+                .setPartition(request.getPartition())
+                .addAllRecords(request.getRecordsList())
+                .setAllowForward(!request.hasAllowForward() || request.getAllowForward())
+                .build();
+        int count = request.getRecordsCount();
+        return append(caller, plain, request, path).thenApply(appended -> AppendIfResponse.newBuilder()
+                .setEndOffset(appended.getBaseOffset() + count)
+                .setThrottleMs(appended.getThrottleMs())
+                .build());
     }
 
     /** For a request that another node forwarded. That node knows the client, so it counts the refusals that it receives. */
     CompletableFuture<AppendResponse> appendForwarded(Caller caller, AppendRequest request) {
         AppendRequest local = request.toBuilder().setAllowForward(false).build();
-        return append(caller, local, request.getAcks() == Acks.ACKS_NONE ? RefusedBatches.Path.GRPC_UNARY : null);
+        return append(caller, local, null, request.getAcks() == Acks.ACKS_NONE ? RefusedBatches.Path.GRPC_UNARY : null);
     }
 
-    private CompletableFuture<AppendResponse> append(
-            Caller caller, AppendRequest request, RefusedBatches.@Nullable Path path) {
+    /** @param conditional the client's request if it has a condition */
+private CompletableFuture<AppendResponse> append(Caller caller, AppendRequest request, @Nullable AppendIfRequest conditional, RefusedBatches.@Nullable Path path) {
         // This is a call thread, so it recompresses by itself. A later call then cannot overtake one without acks.
         Appender appender = new Appender(plane, caller, path, () -> {}, Runnable::run);
         try {
             TopicAccess topic = appender.topic(request.getTopic());
             int partition = check(caller, topic.image(), request);
+if (conditional != null) {
+TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");
+}
             boolean forward = !request.hasAllowForward() || request.getAllowForward();
             int leader = forward ? plane.lookup.remoteLeader(topic.name(), partition) : Scatter.LOCAL;
             return leader == Scatter.LOCAL
-                    ? local(appender, caller, topic, partition, request)
+                    ? local(appender, caller, topic, partition, request, conditional)
                     : remote(
                             appender,
                             caller,
                             leader,
-                            request.toBuilder().setPartition(partition).build());
+                            request.toBuilder().setPartition(partition).build(), conditional);
         } catch (BrokerException refusal) {
             appender.countRefusal(refusal.error());
             return CompletableFuture.failedFuture(refusal);
@@ -133,30 +159,40 @@ public final class RecordAppends {
     }
 
     private CompletableFuture<AppendResponse> remote(
-            Appender appender, Caller caller, int leader, AppendRequest request) {
+            Appender appender, Caller caller, int leader, AppendRequest request, @Nullable AppendIfRequest conditional) {
         Runnable release = appender.chargeOrRefuse(request.getSerializedSize());
         int throttleMillis = caller.produced(request.getSerializedSize());
-        var forwarded = ForwardAppendRequest.newBuilder().setRequest(request).build();
-        return plane.peers
-                .forward(
-                        leader,
-                        forwarded,
-                        ForwardAppendResponse.class,
-                        caller.timeLeft(),
-                        Outcome.OUTCOME_INDETERMINATE)
+        return (conditional == null ? forward(caller, leader, request) : forward(caller, leader, conditional))
                 .whenComplete((response, failure) -> {
                     release.run();
                     if (failure != null) {
                         appender.countRefusal(BrokerException.errorOf(failure));
                     }
                 })
-                .thenApply(response -> response.getResponse().toBuilder()
-                        .setThrottleMs(Math.max(response.getResponse().getThrottleMs(), throttleMillis))
+                .thenApply(response -> response.toBuilder()
+                        .setThrottleMs(Math.max(response.getThrottleMs(), throttleMillis))
+                        .build());
+    }
+
+    private CompletableFuture<AppendResponse> forward(Caller caller, int leader, AppendRequest request) {
+        var forwarded = ForwardAppendRequest.newBuilder().setRequest(request).build();
+        return plane.peers
+                .forward(leader, forwarded, ForwardAppendResponse.class, caller.timeLeft(), Outcome.OUTCOME_INDETERMINATE)
+                .thenApply(ForwardAppendResponse::getResponse);
+    }
+
+    /** The request goes to the peer port as it is. A node without that method refuses it, whereas it would ignore an unknown field. */
+    private CompletableFuture<AppendResponse> forward(Caller caller, int leader, AppendIfRequest request) {
+        return plane.peers
+                .forward(leader, request, AppendIfResponse.class, caller.timeLeft(), Outcome.OUTCOME_INDETERMINATE)
+                .thenApply(response -> AppendResponse.newBuilder()
+                        .setBaseOffset(response.getEndOffset() - request.getRecordsCount())
+                        .setThrottleMs(response.getThrottleMs())
                         .build());
     }
 
     private CompletableFuture<AppendResponse> local(
-            Appender appender, Caller caller, TopicAccess topic, int number, AppendRequest request) {
+            Appender appender, Caller caller, TopicAccess topic, int number, AppendRequest request, @Nullable AppendIfRequest conditional) {
         Partition partition = plane.lookup.partition(topic.image(), number);
         appender.chargeOrRefuse(0); // The batch itself is charged when it is appended.
         ByteBuffer batch = encode(request, partition);
@@ -167,10 +203,11 @@ public final class RecordAppends {
         Acks acks = request.getAcks() == Acks.ACKS_UNSPECIFIED ? Acks.ACKS_ALL : request.getAcks();
         int timeoutMillis =
                 (int) Math.max(1, Math.min(Integer.MAX_VALUE, caller.timeLeft().toMillis()));
+        ProduceBatch.Terms terms = conditional == null ? ProduceBatch.Terms.NONE : new ProduceBatch.Terms("", conditional.getExpectedEndOffset());
         PendingCall pending = new PendingCall(appender, number, request);
         appender.append(
                 topic,
-                new ProduceBatch(0, topic.id(), number, Append.ANY_EPOCH, acks, timeoutMillis, bytes),
+                new ProduceBatch(0, topic.id(), number, Append.ANY_EPOCH, acks, timeoutMillis, terms, bytes),
                 AppendOptions.DEFAULT,
                 pending);
         if (acks == Acks.ACKS_NONE) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.replication.ReadIsolation;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import io.varve.broker.error.BrokerException;
@@ -38,6 +39,9 @@ final class RecordRead implements ReadHandle.Listener {
     /** Below the 4 MiB that gRPC clients accept in one message by default. */
     private static final int BYTES_MAX = 3 << 20;
 
+    /** A read whose time is up passes this much of markers and aborted batches before it responds with only its next offset. */
+    private static final int SKIPPED_BYTES_MAX = 1 << 20;
+
     private static final int DECOMPRESSED_MAX = 64 << 20;
     private static final long WAIT_MAX_MILLIS = 30_000;
 
@@ -49,6 +53,7 @@ final class RecordRead implements ReadHandle.Listener {
     private final long offset;
     private final int maxRecords;
     private final int maxBytes;
+    private final ReadIsolation isolation;
     private final CompletableFuture<ReadResponse> response = new CompletableFuture<>();
     private final CompletableFuture<ReadHandle> handle = new CompletableFuture<>();
 
@@ -57,6 +62,7 @@ final class RecordRead implements ReadHandle.Listener {
 
     private @Nullable ReadResponse empty;
     private boolean isTimeUp;
+    private long skippedBytes;
 
     private RecordRead(ReadSession session, ReadRequest request) {
         this.session = session;
@@ -64,6 +70,7 @@ final class RecordRead implements ReadHandle.Listener {
         this.offset = request.getOffset();
         this.maxRecords = request.getMaxRecords() == 0 ? RECORDS_DEFAULT : request.getMaxRecords();
         this.maxBytes = request.getMaxBytes() == 0 ? BYTES_DEFAULT : Math.min(request.getMaxBytes(), BYTES_MAX);
+        this.isolation = PartitionQueries.isolation(request.getIsolation());
         this.inOrder =
                 MoreExecutors.newSequentialExecutor(session.plane.resources().calls());
     }
@@ -117,7 +124,7 @@ final class RecordRead implements ReadHandle.Listener {
             throw invalid("max_records, max_bytes and max_wait_ms must be 0 or more, but are " + request.getMaxRecords()
                     + ", " + request.getMaxBytes() + " and " + request.getMaxWaitMs());
         }
-        var wanted = new io.varve.replication.ReadRequest(offset, Append.ANY_EPOCH, maxBytes, maxBytes);
+        var wanted = new io.varve.replication.ReadRequest(offset, 0, Append.ANY_EPOCH, maxBytes, maxBytes, isolation);
         ReadHandle opened = session.open(topic, request.getPartition(), wanted, this);
         handle.complete(opened);
         long leftMillis = caller.timeLeft().toMillis();
@@ -145,9 +152,13 @@ final class RecordRead implements ReadHandle.Listener {
 
     /** A read that has only been waiting for the budget keeps waiting: an empty response would look like the end of the partition. */
     private void respondIfEmpty() {
-        if (isTimeUp && empty != null && empty.getNextOffset() >= empty.getHighWatermark()) {
-            response.complete(empty);
-        }
+        if (!isTimeUp || empty == null) {
+ return;
+ }
+ long end = isolation == ReadIsolation.COMMITTED ? empty.getLastStableOffset() : empty.getHighWatermark();
+ if (empty.getNextOffset() >= end || skippedBytes >= SKIPPED_BYTES_MAX) {
+ response.complete(empty);
+ }
     }
 
     @Override
@@ -177,13 +188,14 @@ final class RecordRead implements ReadHandle.Listener {
 
     private void decode(Delivery delivery) {
         ReadResponse.Builder answer = numbers(delivery);
-        answer.setNextOffset(decode(delivery.batches().nioBuffer(), answer));
-        if (answer.getRecordsCount() > 0 || (isTimeUp && delivery.sizeBytes() > 0)) {
+        answer.setNextOffset(decode(delivery, answer));
+        if (answer.getRecordsCount() > 0) {
             response.complete(answer.build());
             return;
         }
         empty = answer.build();
-        if (delivery.sizeBytes() > 0) { // Compaction has emptied these batches.
+ skippedBytes += delivery.sizeBytes();
+        if (delivery.sizeBytes() > 0) { // These are markers, aborted batches, or batches that compaction has emptied.
             var unused = handle.thenAccept(opened -> {
                 opened.sent(delivery);
                 session.flushed(delivery.memoryBytes());
@@ -194,15 +206,17 @@ final class RecordRead implements ReadHandle.Listener {
     }
 
     /** Adds the requested records of these batches, and returns the next offset. */
-    private long decode(ByteBuffer bytes, ReadResponse.Builder answer) {
-        long next = offset;
+    private long decode(Delivery delivery, ReadResponse.Builder answer) {
+        ByteBuffer bytes = delivery.batches().nioBuffer();
+        var aborted = VisibleBatches.byProducer(delivery.aborted());
+        long next = empty == null ? offset : empty.getNextOffset();
         int taken = 0;
         for (int at = 0; at < bytes.limit(); ) {
             int size = BatchHeader.sizeInBytes(bytes, at);
             int leaderEpoch = BatchHeader.partitionLeaderEpoch(bytes, at);
             long batchEnd = BatchHeader.nextOffset(bytes, at);
-            BatchReader records = BatchReader.of(bytes.slice(at, size), DECOMPRESSED_MAX);
-            while (records.hasNext()) {
+            BatchReader records = VisibleBatches.isAborted(aborted, bytes, at) ? null : BatchReader.of(bytes.slice(at, size), DECOMPRESSED_MAX); // T16
+ while (records != null && records.hasNext()) {
                 LogRecord record = records.next();
                 if (record.offset() < offset) {
                     continue;
@@ -255,7 +269,7 @@ final class RecordRead implements ReadHandle.Listener {
     private static ReadResponse.Builder numbers(Delivery delivery) {
         return ReadResponse.newBuilder()
                 .setHighWatermark(delivery.highWatermark())
-                .setLastStableOffset(delivery.highWatermark()) // equal while there are no transactions
+                .setLastStableOffset(delivery.lastStableOffset())
                 .setLogStartOffset(delivery.logStartOffset());
     }
 }

@@ -90,7 +90,8 @@ public final class ClusterNode implements AutoCloseable {
         this.base = new CoreSteps(config, threads, data, peers, metadata, controller, broker, access);
         var push = new PushStep(base);
         this.groups = new GroupsStep(base);
-        this.partitions = new PartitionsStep(base, push, groups, changes, () -> stopWanted, this::metadataLost);
+        var transactions = new TransactionsStep(base, groups, metrics);
+this.partitions = new PartitionsStep(base, push, groups, transactions, changes, () -> stopWanted, this::metadataLost);
         var upkeep = new UpkeepStep(config, data, partitions, disk, health, tasks);
         var scrub = new ScrubStep(config.storage().scrub(), data, metrics, tasks);
         var services = new ServicesStep(base, partitions, groups, changes, disk, health, metrics, loaded.settings());
@@ -109,9 +110,7 @@ public final class ClusterNode implements AutoCloseable {
                         controller,
                         broker,
                         push,
-                        groups,
-                        partitions,
-                        upkeep,
+                        groups, transactions, partitions, upkeep,
                         scrub,
                         access,
                         services,

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.data.DataMetrics;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.data.DataLimits;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.DataResources;
 import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.data.ProducerIds;
-import io.varve.broker.peer.PeerCalls;
-import io.varve.metadata.command.BrokerRef;
 import io.varve.node.config.MemoryConfig;
 import io.varve.node.metrics.BudgetMetrics;
 import io.varve.node.metrics.NodeMetrics;
@@ -22,27 +21,22 @@ final class DataPlanes {
     private DataPlanes() {}
 
     static DataPlane create(
-            CoreSteps base, PartitionLookup lookup, PeerCalls peers, DiskWatch disk, NodeMetrics metrics) {
-        ProducerIdBlocks blocks = new ProducerIdBlocks(() -> {
-            BrokerRef self = base.broker().broker();
-            return base.controller().controller().allocateProducerIds(self.nodeId(), self.brokerEpoch());
-        });
+            CoreSteps base, PartitionLookup lookup, TransactionsStep transactions, DiskWatch disk, NodeMetrics metrics) {
+ ProducerIdBlocks blocks = transactions.producerIds();
         ProducerIds producerIds = new ProducerIds(blocks::next, blocks::retireBelow);
         base.metadata().source().listen(producerIds);
         ThreadsStep threads = base.threads();
         MemoryConfig memory = base.config().memory();
         DataPlane plane = new DataPlane(
-                lookup,
-                peers,
-                disk,
+                lookup, transactions.peers(), disk,
                 producerIds,
                 new DataResources(
                         threads.network().workers(), threads.calls(), threads.codecs(), PooledByteBufAllocator.DEFAULT),
                 new DataLimits(memory.maxBatchBytes(), memory.chunkBudgetBytes(), memory.readBudgetBytes()),
-                metrics.times(),
-                new RefusedBatchMetrics(metrics.registry()));
+                new DataMetrics(metrics.times(), new RefusedBatchMetrics(metrics.registry())), transactions.transactions().admissions());
         metrics.collect(new BudgetMetrics(plane.budgets()));
         base.peers().listener().add(ForwardGrpcService.of(plane));
+        base.peers().listener().add(ForwardGrpcService.ofConditionalAppends(plane));
         return plane;
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.transaction.WriteAdmissions;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
@@ -65,8 +66,8 @@ final class GroupsStep implements NodeStep {
         return Objects.requireNonNull(coordinator);
     }
 
-    LocalGroups local() {
-        return new LocalGroups(coordinator(), led());
+    LocalGroups local(WriteAdmissions admissions) {
+        return new LocalGroups(coordinator(), led(), admissions);
     }
 
     InternalTopicCreator offsetsTopic() {
@@ -79,8 +80,8 @@ final class GroupsStep implements NodeStep {
                 base.config().memory().maxBatchBytes());
     }
 
-    void startSampling(PartitionQueries offsets) {
-        GroupLagSampler started = new GroupLagSampler(local(), offsets);
+    void startSampling(LocalGroups local, PartitionQueries offsets) {
+        GroupLagSampler started = new GroupLagSampler(local, offsets);
         var unused = base.threads().timer().every("sampling consumer group lag", SAMPLE_INTERVAL, () -> {
             var sampling = started.sample();
         });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import java.util.List;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.metadata.command.BrokerRef;
@@ -40,6 +41,7 @@ final class PartitionsStep implements NodeStep {
     private final CoreSteps base;
     private final PushStep push;
     private final GroupsStep groups;
+    private final TransactionsStep transactions;
     private final ChangeBell changes;
     private final BooleanSupplier stopWanted;
     private final Consumer<Throwable> onFatal;
@@ -71,13 +73,14 @@ final class PartitionsStep implements NodeStep {
     PartitionsStep(
             CoreSteps base,
             PushStep push,
-            GroupsStep groups,
+            GroupsStep groups, TransactionsStep transactions,
             ChangeBell changes,
             BooleanSupplier stopWanted,
             Consumer<Throwable> onFatal) {
         this.base = base;
         this.push = push;
         this.groups = groups;
+this.transactions = transactions;
         this.changes = changes;
         this.stopWanted = stopWanted;
         this.onFatal = onFatal;
@@ -94,11 +97,12 @@ final class PartitionsStep implements NodeStep {
         DamagedReplicas damaged = new DamagedReplicas(
                 () -> base.broker().broker(), base.controller().controller()::report);
         Resignations resignations = new Resignations(base.threads().timer(), new ToController(), damaged::found);
+        List<InternalTopic> coordinators = List.of(groups.led(), transactions.transactions().local().topic());
         PartitionRuntime runtime = new PartitionRuntime(
                 base.threads().loops(),
                 base.threads().coldReads(),
                 PooledByteBufAllocator.DEFAULT,
-                new News(resignations, groups.led()),
+                new News(resignations, coordinators),
                 new Facts(),
                 push.push());
         NodePartitions made = new NodePartitions(
@@ -108,16 +112,18 @@ final class PartitionsStep implements NodeStep {
                 damaged,
                 image -> {
                     push.imageApplied(image);
-                    groups.led().imageChanged();
+                    coordinators.forEach(InternalTopic::imageChanged);
                     session.imageApplied(image);
                     changes.ring();
                 },
                 onFatal);
         partitions = made;
+transactions.use(made.table());
         push.carry(made);
         base.broker().onIsolated(isolated -> {
             base.threads().loops().isolated(isolated);
             groups.coordinator().runtime().onIsolated(isolated);
+transactions.transactions().coordinator().runtime().onIsolated(isolated);
         });
         var reports = new ReplicaReports(
                 base.data().directory(),
@@ -133,6 +139,10 @@ final class PartitionsStep implements NodeStep {
     MetadataImage image() {
         return base.metadata().source().image();
     }
+
+    TransactionsStep transactions() {
+ return transactions;
+ }
 
     NodePartitions partitions() {
         return Objects.requireNonNull(partitions);
@@ -168,7 +178,7 @@ final class PartitionsStep implements NodeStep {
     }
 
     /** What partitions tell, each to whom it concerns. */
-    private record News(PartitionEvents failures, InternalTopic groups) implements PartitionEvents {
+    private record News(PartitionEvents failures, List<InternalTopic> coordinators) implements PartitionEvents {
         @Override
         public void onResigned(Partition partition, Resignation resignation) {
             failures.onResigned(partition, resignation);
@@ -181,12 +191,12 @@ final class PartitionsStep implements NodeStep {
 
         @Override
         public void onLeading(Partition partition, int leaderEpoch) {
-            groups.onLeading(partition, leaderEpoch);
+            coordinators.forEach(topic -> topic.onLeading(partition, leaderEpoch));
         }
 
         @Override
         public void onLeadingEnded(Partition partition, int leaderEpoch) {
-            groups.onLeadingEnded(partition, leaderEpoch);
+            coordinators.forEach(topic -> topic.onLeadingEnded(partition, leaderEpoch));
         }
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.group.LocalGroups;
+import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.Broker;
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.NodeProfile;
@@ -16,10 +18,6 @@ import io.varve.node.config.NodeSetting;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.inspection.InspectionServices;
 import io.varve.node.metrics.NodeMetrics;
-import io.varve.node.partition.HostedPartition;
-import io.varve.node.partition.PartitionTable;
-import io.varve.node.peer.GrpcPeerCalls;
-import io.varve.node.peer.PeerChannels;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.proto.Release;
 import java.util.List;
@@ -75,16 +73,12 @@ final class ServicesStep implements NodeStep {
         int self = config.identity().id();
         Executor calls = base.threads().calls();
         AccessStep access = base.access();
-        PeerChannels channels = base.peers().channels();
-        PeerCalls peers = new GrpcPeerCalls(self, node -> channels.channel(node, PeerChannels.Use.CALLS));
-        PartitionTable table = partitions.partitions().table();
-        PartitionLookup lookup = new PartitionLookup(
-                self,
-                (topic, partition) -> table.find(topic, partition)
-                        .map(HostedPartition::partition)
-                        .orElse(null),
-                image);
-        DataPlane data = DataPlanes.create(base, lookup, peers, disk, metrics);
+        TransactionsStep transactions = partitions.transactions();
+PeerCalls peers = transactions.peers();
+PartitionLookup lookup = new PartitionLookup(self, transactions::replica, image);
+InternalTopicCreator offsetsTopic = groups.offsetsTopic();
+LocalGroups localGroups = groups.local(transactions.transactions().admissions());
+        DataPlane data = DataPlanes.create(base, lookup, transactions, disk, metrics);
         LocalNodeState local =
                 new NodeInspector(base, partitions.partitions(), disk, health, metrics, settings, data.budgets());
         AdminContext context =
@@ -95,15 +89,14 @@ final class ServicesStep implements NodeStep {
                 access.control(),
                 data,
                 lookup,
-                groups.local(),
-                groups.offsetsTopic(),
+                localGroups, offsetsTopic, transactions.operations(offsetsTopic),
                 base.threads().tasks());
         changes.listen(broker::imageChanged);
         set = new PublicServices(broker, base.threads().network().workers(), calls);
-        groups.startSampling(data.queries());
+        groups.startSampling(localGroups, data.queries());
         InspectionServices.of(local, access.control().denials(), calls)
                 .forEach(base.peers().listener()::add);
-        base.peers().listener().add(InspectionServices.ofGroups(groups.local(), access.authentication(), calls));
+        base.peers().listener().add(InspectionServices.ofGroups(localGroups, access.authentication(), calls));
     }
 
     private NodeProfile profile() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
+import io.varve.transaction.machine.TransactionSettings;
 import io.varve.group.GroupSettings;
 import java.util.Map;
 
@@ -13,6 +14,7 @@ import java.util.Map;
  * @param topicDefaults configs of topics that are created without them
  * @param autoCreateTopics whether a Metadata request of a Kafka client creates the missing topics that it names
  * @param groups what groups of consumers are allowed, and how long they are kept
+ * @param transactions the limits of the transaction coordinator
  */
 public record ClusterConfig(
         String clusterId,
@@ -20,7 +22,7 @@ public record ClusterConfig(
         MembershipConfig membership,
         Map<String, String> topicDefaults,
         boolean autoCreateTopics,
-        GroupSettings groups) {
+        GroupSettings groups, TransactionSettings transactions) {
 
     public ClusterConfig {
         topicDefaults = Map.copyOf(topicDefaults);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
+import io.varve.transaction.machine.TransactionSettings;
 import io.varve.group.GroupSettings;
 import io.varve.node.config.SecurityConfig.ConsoleClients;
 import io.varve.proto.NearestName;
@@ -211,7 +212,12 @@ public final class ConfigReader {
                 membership,
                 defaults,
                 values.take(SettingKeys.AUTO_CREATE_TOPICS),
-                groups(values));
+                groups(values), transactions(values));
+    }
+
+    private static TransactionSettings transactions(SettingValues values) {
+        TransactionSettings fixed = TransactionSettings.DEFAULT;
+        return new TransactionSettings(millis(values, SettingKeys.TRANSACTION_MAX_TIMEOUT), fixed.idExpiry(), fixed.expiryCheck(), fixed.idsPerShard());
     }
 
     private static GroupSettings groups(SettingValues values) {

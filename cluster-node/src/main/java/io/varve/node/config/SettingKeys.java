@@ -369,6 +369,14 @@ final class SettingKeys {
             "How often the coordinator deletes expired committed offsets and the empty groups that they"
                     + " leave. Lower it to remove them sooner.");
 
+    static final SettingKey<Integer> TRANSACTION_MAX_TIMEOUT = millis(
+            "transaction.max.timeout.ms",
+            3_600_000,
+            1000,
+            86_400_000,
+            "The longest transaction timeout that a producer may ask for. An abandoned transaction blocks"
+                    + " read_committed consumers of its partitions until its timeout. Use the same value on all nodes.");
+
     static final List<SettingKey<?>> ALL = List.of(
             NODE_ID,
             RACK,
@@ -412,7 +420,7 @@ final class SettingKeys {
             GROUP_HEARTBEAT,
             GROUP_MEMBERS,
             OFFSETS_RETENTION,
-            OFFSETS_CHECK);
+            OFFSETS_CHECK, TRANSACTION_MAX_TIMEOUT);
 
     private SettingKeys() {}
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps expected conditions from flooding the node's log. A line whose cause is an {@link ExpectedFailures expected failure} loses its stack trace. Such
- * lines, and the warnings of libraries, are printed once per interval and kind; the next one that is printed says how many were left out.
+ * lines, those marked {@link NodeLogging#REPETITIVE}, and the warnings of libraries are printed once per interval and kind; the next one that is printed says how many were left out.
  * <i>Not thread-safe.</i>
  */
 final class FloodGuard {
@@ -39,7 +39,8 @@ final class FloodGuard {
         Throwable expected = ExpectedFailures.find(thrown);
         boolean isOurs = line.getLoggerName().startsWith("io.varve")
                 || line.getLoggerName().equals(AuditLog.NAME);
-        if (!line.getLevel().isGreaterOrEqual(Level.WARN) || (isOurs && (expected == null || hasErrorId(line)))) {
+        boolean isMarked = line.getMarkerList() != null && line.getMarkerList().contains(NodeLogging.REPETITIVE);
+if (!isMarked && (!line.getLevel().isGreaterOrEqual(Level.WARN) || (isOurs && (expected == null || hasErrorId(line))))) {
             return line;
         }
         Throwable cause = expected == null ? thrown : expected;

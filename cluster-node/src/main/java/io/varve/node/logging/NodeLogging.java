@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.logging;
 
+import org.slf4j.Marker;
+import org.slf4j.MarkerFactory;
 import ch.qos.logback.classic.AsyncAppender;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
@@ -24,6 +26,9 @@ import org.slf4j.LoggerFactory;
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_LOW_PRIORITY)
 public final class NodeLogging extends ContextAwareBase implements Configurator {
+    /** Marks a line that clients can cause at any rate. It is printed once per interval, at any level. */
+    public static final Marker REPETITIVE = MarkerFactory.getMarker("REPETITIVE");
+
 
     private static final String NODE_PROPERTY = "node";
     private static final int QUEUED_LINES = 8192;

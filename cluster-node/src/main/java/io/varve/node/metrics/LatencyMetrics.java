@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.metrics;
 
+import org.jspecify.annotations.Nullable;
+import io.varve.proto.v1.ErrorReason;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.varve.broker.data.DataTimes;
@@ -35,6 +38,9 @@ public final class LatencyMetrics implements DataTimes {
     private final Timer appends;
     private final Timer reads;
     private final Timer flushes;
+    private final Counter conditionsMet;
+    private final Counter conditionsMissed;
+    private final Counter conditionsFailed;
 
     public LatencyMetrics(MeterRegistry registry) {
         appends = timer(
@@ -46,9 +52,28 @@ public final class LatencyMetrics implements DataTimes {
                 "varve.fetch.duration",
                 "Fetch latency: the time to read committed batches from memory or disk for a consumer that is ready to receive them.");
         flushes = timer(registry, "varve.flush.duration", "Duration of one disk flush (fdatasync).");
+        conditionsMet = conditional(registry, "appended");
+        conditionsMissed = conditional(registry, "mismatch");
+        conditionsFailed = conditional(registry, "failed");
     }
 
-    private static Timer timer(MeterRegistry registry, String name, String meaning) {
+    private static Counter conditional(MeterRegistry registry, String result) {
+        return Counter.builder("varve.conditional.appends")
+                .description("Conditional appends that reached a partition on this node, by result: appended, mismatch (the partition had newer records) or failed.")
+                .tag("result", result)
+                .register(registry);
+    }
+
+    @Override
+    public void conditionalAppend(@Nullable ErrorReason failure) {
+        if (failure == null) {
+            conditionsMet.increment();
+        } else {
+            (failure == ErrorReason.ERROR_REASON_OFFSET_MISMATCH ? conditionsMissed : conditionsFailed).increment();
+        }
+    }
+
+    static Timer timer(MeterRegistry registry, String name, String meaning) {
         return Timer.builder(name)
                 .description(meaning)
                 .serviceLevelObjectives(BOUNDS)

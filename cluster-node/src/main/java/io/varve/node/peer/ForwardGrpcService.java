@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.peer;
 
+import io.varve.proto.v1.RecordServiceGrpc;
 import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Deadline;
+import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.varve.broker.data.DataPlane;
@@ -20,7 +22,16 @@ import java.util.concurrent.TimeUnit;
 
 /** {@code varve.internal.v1.ForwardService}. */
 public final class ForwardGrpcService {
+    /** The one method of the public {@code RecordService} that the peer port serves, for forwarded conditional appends. */
+    static final ServiceDescriptor CONDITIONAL_APPENDS = new ServiceDescriptor(RecordServiceGrpc.SERVICE_NAME, RecordServiceGrpc.getAppendIfMethod());
+
     private ForwardGrpcService() {}
+
+    public static BindableService ofConditionalAppends(DataPlane plane) {
+        ForwardedRequests requests = new ForwardedRequests(plane);
+        return new ServiceBinder(CONDITIONAL_APPENDS, plane.resources().calls())
+                .peer(RecordServiceGrpc.getAppendIfMethod(), request -> requests.appendIf(request, timeout()));
+    }
 
     public static BindableService of(DataPlane plane) {
         ForwardedRequests requests = new ForwardedRequests(plane);

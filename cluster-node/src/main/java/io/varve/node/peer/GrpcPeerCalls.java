@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.peer;
 
+import io.varve.proto.internal.v1.TransactionPeerServiceGrpc;
 import com.google.protobuf.Message;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -40,7 +41,7 @@ public final class GrpcPeerCalls implements PeerCalls {
                     SettingsServiceGrpc.getServiceDescriptor(),
                     RefusalServiceGrpc.getServiceDescriptor(),
                     CertificateServiceGrpc.getServiceDescriptor(),
-                    VoteServiceGrpc.getServiceDescriptor())
+                    TransactionPeerServiceGrpc.getServiceDescriptor(), ForwardGrpcService.CONDITIONAL_APPENDS, VoteServiceGrpc.getServiceDescriptor())
             .flatMap(service -> service.getMethods().stream())
             .collect(Collectors.toUnmodifiableMap(
                     method -> ((MethodDescriptor.ReflectableMarshaller<?>) method.getRequestMarshaller())

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 import io.netty.buffer.ByteBuf;
 import io.varve.proto.Uuids;
 import java.util.Arrays;
@@ -30,6 +32,19 @@ final class HeaderWriter {
     /** A negative number takes ten bytes, as protobuf has it. */
     HeaderWriter int32(int field, int value) {
         return int64(field, value);
+    }
+
+    /** An {@code optional} field is written whenever it is set, even to 0. */
+    HeaderWriter optionalInt64(int field, @Nullable Long value) {
+        if (value != null) {
+            varint(Tags.varint(field));
+            varint(value);
+        }
+        return this;
+    }
+
+    HeaderWriter string(int field, String value) {
+        return value.isEmpty() ? this : bytes(field, value.getBytes(StandardCharsets.UTF_8));
     }
 
     HeaderWriter uuid(int field, UUID value) {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.MethodDescriptor;
 import io.netty.buffer.ByteBuf;
 import io.varve.proto.Uuids;
@@ -22,6 +24,8 @@ final class ProduceBatchMarshaller implements MethodDescriptor.Marshaller<Produc
     private static final int LEADER_EPOCH_TAG = Tags.varint(ProduceRequest.LEADER_EPOCH_FIELD_NUMBER);
     private static final int ACKS_TAG = Tags.varint(ProduceRequest.ACKS_FIELD_NUMBER);
     private static final int TIMEOUT_MS_TAG = Tags.varint(ProduceRequest.TIMEOUT_MS_FIELD_NUMBER);
+    private static final int TRANSACTIONAL_ID_TAG = Tags.delimited(ProduceRequest.TRANSACTIONAL_ID_FIELD_NUMBER);
+    private static final int EXPECTED_END_OFFSET_TAG = Tags.varint(ProduceRequest.EXPECTED_END_OFFSET_FIELD_NUMBER);
     private static final int BATCH_TAG = Tags.delimited(ProduceRequest.BATCH_FIELD_NUMBER);
     private static final UUID NO_ID = new UUID(0, 0);
 
@@ -40,6 +44,8 @@ final class ProduceBatchMarshaller implements MethodDescriptor.Marshaller<Produc
                 .int32(ProduceRequest.LEADER_EPOCH_FIELD_NUMBER, message.leaderEpoch())
                 .int32(ProduceRequest.ACKS_FIELD_NUMBER, message.acks().getNumber())
                 .int32(ProduceRequest.TIMEOUT_MS_FIELD_NUMBER, message.timeoutMs())
+ .string(ProduceRequest.TRANSACTIONAL_ID_FIELD_NUMBER, message.terms().transactionalId())
+ .optionalInt64(ProduceRequest.EXPECTED_END_OFFSET_FIELD_NUMBER, message.terms().expectedEndOffset())
                 .payload(ProduceRequest.BATCH_FIELD_NUMBER, message.batch());
     }
 
@@ -55,6 +61,7 @@ final class ProduceBatchMarshaller implements MethodDescriptor.Marshaller<Produc
         private int leaderEpoch;
         private Acks acks = Acks.ACKS_UNSPECIFIED;
         private int timeoutMs;
+ private ProduceBatch.Terms terms = ProduceBatch.Terms.NONE;
 
         ProduceBuilder(PayloadReader payloads) {
             super("ProduceRequest", payloads);
@@ -77,6 +84,10 @@ final class ProduceBatchMarshaller implements MethodDescriptor.Marshaller<Produc
                 acks = known != null ? known : Acks.UNRECOGNIZED;
             } else if (tag == TIMEOUT_MS_TAG) {
                 timeoutMs = (int) in.readVarint();
+ } else if (tag == TRANSACTIONAL_ID_TAG) {
+ terms = new ProduceBatch.Terms(readString(in), terms.expectedEndOffset());
+ } else if (tag == EXPECTED_END_OFFSET_TAG) {
+ terms = new ProduceBatch.Terms(terms.transactionalId(), in.readVarint());
             } else {
                 return false;
             }
@@ -85,7 +96,15 @@ final class ProduceBatchMarshaller implements MethodDescriptor.Marshaller<Produc
 
         @Override
         ProduceBatch build(ByteBuf batch) {
-            return new ProduceBatch(number, topicId, partition, leaderEpoch, acks, timeoutMs, batch);
+            return new ProduceBatch(number, topicId, partition, leaderEpoch, acks, timeoutMs, terms, batch);
+        }
+
+        private static String readString(FieldReader in) throws IOException {
+            ByteString text = UnsafeByteOperations.unsafeWrap(in.readBytes(in.readLength()));
+            if (!text.isValidUtf8()) {
+                throw new InvalidProtocolBufferException("a transactional id is not valid UTF-8");
+            }
+            return text.toStringUtf8();
         }
 
         private static UUID readId(FieldReader in) throws IOException {

@@ -22,6 +22,7 @@ final class SubscribeBatchesMarshaller implements MethodDescriptor.Marshaller<Su
     private static final int LOG_START_OFFSET_TAG = Tags.varint(SubscribeResponse.LOG_START_OFFSET_FIELD_NUMBER);
     private static final int LEADER_EPOCH_TAG = Tags.varint(SubscribeResponse.LEADER_EPOCH_FIELD_NUMBER);
     private static final int THROTTLE_MS_TAG = Tags.varint(SubscribeResponse.THROTTLE_MS_FIELD_NUMBER);
+    private static final int NEXT_OFFSET_TAG = Tags.varint(SubscribeResponse.NEXT_OFFSET_FIELD_NUMBER);
     private static final int BATCHES_TAG = Tags.delimited(SubscribeResponse.BATCHES_FIELD_NUMBER);
 
     private final PayloadReader payloads;
@@ -43,6 +44,7 @@ final class SubscribeBatchesMarshaller implements MethodDescriptor.Marshaller<Su
                 .int64(SubscribeResponse.LOG_START_OFFSET_FIELD_NUMBER, message.logStartOffset())
                 .int32(SubscribeResponse.LEADER_EPOCH_FIELD_NUMBER, message.leaderEpoch())
                 .int32(SubscribeResponse.THROTTLE_MS_FIELD_NUMBER, message.throttleMs())
+.int64(SubscribeResponse.NEXT_OFFSET_FIELD_NUMBER, message.nextOffset())
                 .payload(SubscribeResponse.BATCHES_FIELD_NUMBER, message.batches());
     }
 
@@ -59,6 +61,7 @@ final class SubscribeBatchesMarshaller implements MethodDescriptor.Marshaller<Su
         private long logStartOffset;
         private int leaderEpoch;
         private int throttleMs;
+private long nextOffset;
 
         SubscribeBuilder(PayloadReader payloads) {
             super("SubscribeResponse", payloads);
@@ -82,6 +85,8 @@ final class SubscribeBatchesMarshaller implements MethodDescriptor.Marshaller<Su
                 leaderEpoch = (int) in.readVarint();
             } else if (tag == THROTTLE_MS_TAG) {
                 throttleMs = (int) in.readVarint();
+} else if (tag == NEXT_OFFSET_TAG) {
+nextOffset = in.readVarint();
             } else {
                 return false;
             }
@@ -92,10 +97,7 @@ final class SubscribeBatchesMarshaller implements MethodDescriptor.Marshaller<Su
         SubscribeBatches build(ByteBuf batches) {
             return new SubscribeBatches(
                     subscription,
-                    error,
-                    highWatermark,
-                    lastStableOffset,
-                    logStartOffset,
+                    error, new SubscribeBatches.Offsets(highWatermark, lastStableOffset, logStartOffset, nextOffset),
                     leaderEpoch,
                     throttleMs,
                     batches);

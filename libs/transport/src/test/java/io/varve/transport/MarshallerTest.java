@@ -261,7 +261,7 @@ class MarshallerTest {
                 r.getPartition(),
                 r.getLeaderEpoch(),
                 r.getAcks(),
-                r.getTimeoutMs(),
+                r.getTimeoutMs(), new ProduceBatch.Terms(r.getTransactionalId(), r.hasExpectedEndOffset() ? r.getExpectedEndOffset() : null),
                 payload(r.getBatch(), random));
     }
 
@@ -269,9 +269,7 @@ class MarshallerTest {
         return new SubscribeBatches(
                 r.getSubscription(),
                 r.hasError() ? r.getError() : null,
-                r.getHighWatermark(),
-                r.getLastStableOffset(),
-                r.getLogStartOffset(),
+                new SubscribeBatches.Offsets(r.getHighWatermark(), r.getLastStableOffset(), r.getLogStartOffset(), r.getNextOffset()),
                 r.getLeaderEpoch(),
                 r.getThrottleMs(),
                 payload(r.getBatches(), random));
@@ -300,8 +298,11 @@ class MarshallerTest {
     private static ProduceRequest take(ProduceBatch b) {
         ByteString batch = ByteString.copyFrom(ByteBufUtil.getBytes(b.batch()));
         b.release();
-        return ProduceRequest.newBuilder()
-                .setNumber(b.number())
+ProduceRequest.Builder builder = ProduceRequest.newBuilder();
+if (b.terms().expectedEndOffset() != null) {
+builder.setExpectedEndOffset(b.terms().expectedEndOffset());
+}
+return builder.setNumber(b.number()).setTransactionalId(b.terms().transactionalId())
                 .setTopicId(Uuids.toBytes(b.topicId()))
                 .setPartition(b.partition())
                 .setLeaderEpoch(b.leaderEpoch())
@@ -318,7 +319,7 @@ class MarshallerTest {
                 .setLastStableOffset(b.lastStableOffset())
                 .setLogStartOffset(b.logStartOffset())
                 .setLeaderEpoch(b.leaderEpoch())
-                .setThrottleMs(b.throttleMs())
+                .setThrottleMs(b.throttleMs()).setNextOffset(b.nextOffset())
                 .setBatches(ByteString.copyFrom(ByteBufUtil.getBytes(b.batches())));
         if (b.error() != null) {
             builder.setError(b.error());

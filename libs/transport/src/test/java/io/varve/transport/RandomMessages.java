@@ -28,8 +28,11 @@ final class RandomMessages {
     private RandomMessages() {}
 
     static ProduceRequest produce(Random random) {
-        return ProduceRequest.newBuilder()
-                .setNumber(number(random))
+        ProduceRequest.Builder builder = ProduceRequest.newBuilder();
+if (random.nextBoolean()) {
+builder.setExpectedEndOffset(number(random));
+}
+return builder.setNumber(number(random)).setTransactionalId("caf\u00e9-".repeat(random.nextInt(3)))
                 .setTopicId(bytes(random, 16))
                 .setPartition((int) number(random))
                 .setLeaderEpoch((int) number(random))
@@ -46,7 +49,7 @@ final class RandomMessages {
                 .setLastStableOffset(number(random))
                 .setLogStartOffset(number(random))
                 .setLeaderEpoch((int) number(random))
-                .setThrottleMs((int) number(random))
+                .setThrottleMs((int) number(random)).setNextOffset(number(random))
                 .setBatches(payload(random));
         if (random.nextInt(3) == 0) {
             builder.setError(Error.newBuilder()

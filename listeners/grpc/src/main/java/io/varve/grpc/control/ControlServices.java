@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.grpc.control;
 
+import io.varve.proto.v1.TransactionServiceGrpc;
+import io.varve.broker.transaction.TransactionOperations;
 import io.grpc.BindableService;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
@@ -37,7 +39,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
-/** Binds each method of the admin, metadata and group services to its operation in the broker. <i>Thread-safe.</i> */
+/** Binds each method of the admin, metadata, group and transaction services to its operation in the broker. <i>Thread-safe.</i> */
 public final class ControlServices implements AutoCloseable {
 
     private final Broker broker;
@@ -65,7 +67,7 @@ public final class ControlServices implements AutoCloseable {
                 recoveryService(),
                 securityService(),
                 metadataService(),
-                groupService());
+                groupService(), transactionService());
     }
 
     private BindableService topicService() {
@@ -169,6 +171,19 @@ public final class ControlServices implements AutoCloseable {
                         .async(GroupServiceGrpc.getRemoveMembersMethod(), groups::removeMembers)
                         .stream(GroupServiceGrpc.getSessionMethod(), ServerCalls.asyncBidiStreamingCall(this::session));
     }
+
+    private BindableService transactionService() {
+ TransactionOperations transactions = broker.transactions();
+ return new ServiceBinder(TransactionServiceGrpc.getServiceDescriptor(), replies)
+.async(TransactionServiceGrpc.getInitTransactionsMethod(), transactions::initTransactions)
+.async(TransactionServiceGrpc.getEndTransactionMethod(), transactions::endTransaction)
+.async(TransactionServiceGrpc.getListTransactionsMethod(), transactions::listTransactions)
+.async(TransactionServiceGrpc.getDescribeTransactionsMethod(), transactions::describeTransactions)
+.async(TransactionServiceGrpc.getAbortTransactionMethod(), transactions::abortTransaction)
+.async(TransactionServiceGrpc.getListOpenTransactionsMethod(), transactions::listOpenTransactions)
+.async(TransactionServiceGrpc.getAbortHangingTransactionMethod(), transactions::abortHangingTransaction)
+;
+}
 
     private void watch(WatchMetadataRequest request, StreamObserver<WatchMetadataResponse> observer) {
         var client = (ServerCallStreamObserver<WatchMetadataResponse>) observer;

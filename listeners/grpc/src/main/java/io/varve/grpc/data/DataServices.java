@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.grpc.data;
 
+import java.util.stream.Stream;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -66,21 +67,18 @@ public final class DataServices implements AutoCloseable {
                 service(
                         RecordServiceGrpc.getServiceDescriptor(),
                         unary(RecordServiceGrpc.getAppendMethod(), plane.appends()::append),
+unary(RecordServiceGrpc.getAppendIfMethod(), plane.appends()::appendIf),
                         ServerMethodDefinition.create(RecordServiceGrpc.getReadMethod(), this::read)));
     }
 
     /** The bulk methods have marshallers of their own, so the generated descriptor cannot be used as it is. */
     private static ServerServiceDefinition service(
-            ServiceDescriptor generated, ServerMethodDefinition<?, ?> first, ServerMethodDefinition<?, ?> second) {
-        ServiceDescriptor descriptor = ServiceDescriptor.newBuilder(generated.getName())
-                .setSchemaDescriptor(generated.getSchemaDescriptor())
-                .addMethod(first.getMethodDescriptor())
-                .addMethod(second.getMethodDescriptor())
-                .build();
-        return ServerServiceDefinition.builder(descriptor)
-                .addMethod(first)
-                .addMethod(second)
-                .build();
+            ServiceDescriptor generated, ServerMethodDefinition<?, ?>... methods) {
+        ServiceDescriptor.Builder descriptor = ServiceDescriptor.newBuilder(generated.getName()).setSchemaDescriptor(generated.getSchemaDescriptor());
+        Stream.of(methods).forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
+        ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(descriptor.build());
+        Stream.of(methods).forEach(service::addMethod);
+        return service.build();
     }
 
     private <Q, R> ServerMethodDefinition<Q, R> stream(

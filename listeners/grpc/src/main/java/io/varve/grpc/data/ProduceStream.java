@@ -64,7 +64,8 @@ final class ProduceStream extends DataStream<ProduceBatch, ProduceResponse, Prod
             nextNumber++;
             inFlight++;
             typicalBytes = Math.max(1, typicalBytes + (batch.batch().readableBytes() - typicalBytes) / 4);
-            appender.append(appender.topic("", batch.topicId()), batch, AppendOptions.DEFAULT, new PendingBatch(batch));
+            AppendOptions options = AppendOptions.DEFAULT.inTransaction(batch.terms().transactionalId(), true);
+appender.append(appender.topic("", batch.topicId()), batch, options, new PendingBatch(batch));
             requestMore();
         }
     }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.grpc.data;
 
+import io.netty.buffer.ByteBuf;
+import io.varve.broker.data.VisibleBatches;
+import io.varve.broker.data.PartitionQueries;
 import io.grpc.ServerCall;
 import io.netty.buffer.Unpooled;
 import io.varve.broker.data.DataPlane;
@@ -224,15 +227,25 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
         }
         subscription.handle.sent(delivery);
         unflushedBytes += delivery.memoryBytes();
-        write(new SubscribeBatches(
-                subscription.id,
-                null,
-                delivery.highWatermark(),
-                delivery.highWatermark(), // equal while there are no transactions
-                delivery.logStartOffset(),
-                delivery.leaderEpoch(),
-                reads.throttleMillis(),
-                delivery.batches()));
+        if (delivery.aborted().isEmpty()) {
+            write(subscription, delivery, delivery.batches(), 0);
+            return;
+        }
+        VisibleBatches visible = VisibleBatches.of(delivery); // T16
+        try {
+            int omittedBytes = delivery.sizeBytes() - visible.batches().readableBytes();
+            if (omittedBytes > 0) { // The client returns credit only for what it receives.
+                subscription.handle.addCredit(omittedBytes);
+            }
+            write(subscription, delivery, visible.batches(), visible.nextOffset());
+        } finally {
+            visible.batches().release();
+        }
+    }
+
+    private void write(Subscription subscription, Delivery delivery, ByteBuf batches, long nextOffset) {
+        var offsets = new SubscribeBatches.Offsets(delivery.highWatermark(), delivery.lastStableOffset(), delivery.logStartOffset(), nextOffset);
+        write(new SubscribeBatches(subscription.id, null, offsets, delivery.leaderEpoch(), reads.throttleMillis(), batches));
     }
 
     private void end(int id, Error error) {
@@ -291,8 +304,7 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
                     wanted.getOffset(),
                     wanted.getLastReadEpoch(),
                     wanted.getCurrentLeaderEpoch(),
-                    wanted.getCreditBytes(),
-                    window);
+                    wanted.getCreditBytes(), window, PartitionQueries.isolation(wanted.getIsolation()));
             this.handle = reads.open(reads.topic("", topicId), wanted.getPartition(), request, this);
         }
 

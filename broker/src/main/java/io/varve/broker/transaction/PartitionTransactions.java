@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.transaction;
+
+import java.util.Map;
+import io.varve.broker.error.BrokerException;
+import io.varve.proto.v1.AbortHangingTransactionRequest;
+import io.varve.metadata.image.MetadataImage;
+import java.util.function.BiFunction;
+import io.varve.replication.RejectReason;
+import io.varve.proto.ErrorReasons;
+import io.varve.replication.OpenTransactions;
+import io.varve.transaction.machine.PartitionId;
+import org.slf4j.LoggerFactory;
+import io.varve.proto.v1.AbortHangingTransactionResponse;
+import java.util.UUID;
+import io.varve.broker.error.Futures;
+import io.varve.transaction.machine.ProducerIdAndEpoch;
+import io.varve.replication.Role;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.replication.AppendResult;
+import io.varve.proto.v1.ListOpenTransactionsResponse;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.proto.v1.Outcome;
+import java.util.concurrent.CompletableFuture;
+import io.varve.group.GroupCoordinator;
+import java.util.function.Supplier;
+import io.varve.replication.Partition;
+import io.varve.proto.v1.ListOpenTransactionsRequest;
+import org.slf4j.Logger;
+import org.jspecify.annotations.Nullable;
+/**
+ * Lists and aborts the open transactions of a partition that this node leads, without their coordinators (T14). Methods throw a
+ * {@link BrokerException}, or their futures fail with one. No method blocks. <i>Thread-safe.</i>
+ */
+final class PartitionTransactions {
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionTransactions.class);
+    private static final int LISTED_MAX = 1_000;
+
+    private final Supplier<MetadataImage> image;
+    private final BiFunction<UUID, Integer, @Nullable Partition> replicas;
+    private final Supplier<GroupCoordinator> groups;
+
+    PartitionTransactions(
+            Supplier<MetadataImage> image,
+            BiFunction<UUID, Integer, @Nullable Partition> replicas,
+            Supplier<GroupCoordinator> groups) {
+        this.image = image;
+        this.replicas = replicas;
+        this.groups = groups;
+    }
+
+    /** Returns the partition's leader, or 0 if it has none. */
+    int leader(String topic, int partition) {
+        PartitionId id = id(topic, partition);
+        return image.get().partition(id.topicId(), partition).map(PartitionImage::leader).orElse(0);
+    }
+
+    PartitionId id(String topic, int partition) {
+        return image.get()
+                .topic(topic)
+                .filter(found -> found.partition(partition).isPresent())
+                .map(found -> new PartitionId(found.id(), partition))
+                .orElseThrow(() -> new BrokerException(
+                        ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
+                        "there is no partition " + topic + "-" + partition,
+                        "list the partitions with varve partition list"));
+    }
+
+    CompletableFuture<ListOpenTransactionsResponse> list(ListOpenTransactionsRequest request) {
+        return open(led(request.getTopic(), request.getPartition())).thenApply(open -> {
+            var response = ListOpenTransactionsResponse.newBuilder()
+                    .setLastStableOffset(open.lastStableOffset())
+                    .setHighWatermark(open.highWatermark());
+            open.transactions().stream()
+                    .limit(LISTED_MAX)
+                    .forEach(one -> response.addTransactionsBuilder()
+                            .setProducerId(one.producerId())
+                            .setProducerEpoch(one.producerEpoch())
+                            .setFirstOffset(one.firstOffset())
+                            .setStartTimeMs(one.startMillis()));
+            return response.build();
+        });
+    }
+
+    CompletableFuture<AbortHangingTransactionResponse> abort(AbortHangingTransactionRequest request) {
+        ProducerIdAndEpoch producer = TransactionAccess.producer(request.getProducerId(), request.getProducerEpoch());
+        Partition partition = led(request.getTopic(), request.getPartition());
+        // The group coordinator is the only writer of its topic (T21).
+        CompletableFuture<?> aborted = request.getTopic().equals(GroupCoordinator.TOPIC)
+                ? groups.get().abortOpenTransaction(request.getPartition(), producer.id(), producer.epoch())
+                : abortRecords(partition, producer);
+        return Futures.withBrokerErrors(aborted).thenApply(done -> {
+            LOG.info("an operator aborted the transaction of {} in partition {}", producer, partition.name());
+            return AbortHangingTransactionResponse.getDefaultInstance();
+        });
+    }
+
+    private static CompletableFuture<?> abortRecords(Partition partition, ProducerIdAndEpoch producer) {
+        CompletableFuture<AppendResult> result = new CompletableFuture<>();
+        partition.abortOpenTransaction(
+                producer.id(), producer.epoch(), System.nanoTime() + MarkerWriter.TIMEOUT.toNanos(), result::complete);
+        return result.thenAccept(appended -> {
+            if (appended instanceof AppendResult.Rejected rejected) {
+                throw failure(rejected.reason(), rejected.message(), Outcome.OUTCOME_NOT_APPLIED);
+            }
+            if (appended instanceof AppendResult.Indeterminate unknown) {
+                throw failure(unknown.reason(), unknown.message(), Outcome.OUTCOME_INDETERMINATE);
+            }
+        });
+    }
+
+    /** The query fails if the replica has stopped leading since {@link #led}. */
+    private static CompletableFuture<OpenTransactions> open(Partition partition) {
+        return partition.openTransactions().exceptionally(failure -> {
+            throw notLeader(partition.name());
+        });
+    }
+
+    private Partition led(String topic, int partition) {
+        Partition found = replicas.apply(id(topic, partition).topicId(), partition);
+        if (found == null || found.status().state() != Role.LEADING) {
+            throw notLeader(topic + "-" + partition);
+        }
+        return found;
+    }
+
+    private static BrokerException notLeader(String partition) {
+        return new BrokerException(
+                ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
+                "partition " + partition + " has no leader, or its leader is changing",
+                "try again soon; if the error persists, run varve cluster health");
+    }
+
+    private static BrokerException failure(RejectReason reason, String message, Outcome outcome) {
+        return new BrokerException(
+                ErrorReasons.error(ErrorReason.valueOf("ERROR_REASON_" + reason.name()), message, "", outcome, Map.of()));
+    }
+}

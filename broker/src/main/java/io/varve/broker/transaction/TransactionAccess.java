@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.transaction;
+
+import io.varve.proto.v1.Operation;
+import io.varve.broker.security.Caller;
+import io.varve.broker.error.BrokerException;
+import io.varve.transaction.machine.TransactionSettings;
+import io.varve.transaction.machine.ProducerIdAndEpoch;
+import io.varve.proto.v1.Resource;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.proto.v1.ErrorReason;
+/** The checks that precede every use of a transactional id (T23, T24). Each throws a {@link BrokerException}. */
+public final class TransactionAccess {
+    private TransactionAccess() {}
+
+    /** For everything that a producer does under the id. */
+    public static void requireWrite(Caller caller, MetadataImage image, String id) {
+        require(caller, Operation.OPERATION_WRITE, image, id);
+    }
+
+    static void require(Caller caller, Operation operation, MetadataImage image, String id) {
+        caller.require(operation, Resource.RESOURCE_TRANSACTIONAL_ID, id);
+        requireLevel(image, "transactions");
+        if (id.isEmpty() || id.length() > TransactionSettings.ID_LENGTH_MAX) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    "a transactional id must have 1 to " + TransactionSettings.ID_LENGTH_MAX
+                            + " characters, but this one has " + id.length());
+        }
+    }
+
+    /** @param feature its name, in the plural */
+    public static void requireLevel(MetadataImage image, String feature) {
+        if (image.featureLevel() < FeatureRange.TRANSACTIONS) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
+                    feature + " need feature level " + FeatureRange.TRANSACTIONS + ", but the cluster is at level "
+                            + image.featureLevel(),
+                    "upgrade all nodes, and then run varve cluster upgrade");
+        }
+    }
+
+    /** Converts the producer of a native request, whose epoch is wider than a batch's. */
+    static ProducerIdAndEpoch producer(long id, int epoch) {
+        if (id < 0 || epoch < 0 || epoch > Short.MAX_VALUE) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    "producer_id must be 0 or more and producer_epoch from 0 to " + Short.MAX_VALUE + ", but they are "
+                            + id + " and " + epoch);
+        }
+        return new ProducerIdAndEpoch(id, (short) epoch);
+    }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.transaction;
+
+import io.varve.proto.v1.Error;
+import java.util.Map;
+import io.varve.broker.error.BrokerException;
+import io.varve.proto.v1.TransactionDescription;
+import io.varve.broker.coordinator.InternalTopic;
+import java.util.List;
+import io.varve.transaction.machine.TransactionSettings;
+import io.varve.proto.v1.DescribeTransactionsRequest;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.Outcome;
+import io.varve.proto.ErrorReasons;
+import java.util.concurrent.CompletableFuture;
+import io.varve.proto.v1.ListTransactionsResponse;
+import java.util.Collections;
+import io.varve.broker.security.Caller;
+import java.time.Duration;
+import io.varve.transaction.TransactionCoordinator;
+import io.varve.broker.error.Futures;
+import io.varve.broker.peer.Scatter;
+import io.varve.proto.internal.v1.ForwardTransactionCallRequest;
+import io.varve.proto.v1.ListTransactionsRequest;
+import io.varve.proto.internal.v1.ForwardTransactionCallResponse;
+import java.util.stream.IntStream;
+import io.varve.broker.coordinator.InternalTopicCreator;
+import java.util.Comparator;
+import io.varve.proto.v1.ErrorReason;
+/**
+ * Runs a native call on the node that coordinates its id or leads its partition: here, or forwarded once. It checks no ACLs. Futures fail
+ * with a {@link BrokerException}. <i>Thread-safe.</i>
+ */
+final class TransactionRouter {
+    /** Longer than a call may wait for markers. The other node may hang, and a client that learns this can find its successor. */
+    private static final Duration FORWARD_TIMEOUT = TransactionCoordinator.PARK_TIMEOUT.plusSeconds(1);
+
+    private final NodeTransactions node;
+    private final InternalTopic topic;
+    private final InternalTopicCreator creator;
+
+    TransactionRouter(NodeTransactions node, InternalTopicCreator creator) {
+        this.node = node;
+        this.topic = node.local().topic();
+        this.creator = creator;
+    }
+
+    /** Creates the coordinators' topic if it is missing. A node that knows no coordinator refuses the call itself. */
+    CompletableFuture<ForwardTransactionCallResponse> toCoordinator(
+            Caller caller, String id, ForwardTransactionCallRequest.Builder call) {
+        return Futures.withBrokerErrors(creator.ready())
+                .thenCompose(ready -> call(caller, topic.coordinatorOf(id), call));
+    }
+
+    CompletableFuture<ForwardTransactionCallResponse> toLeader(
+            Caller caller, String topicName, int partition, ForwardTransactionCallRequest.Builder call) {
+        return call(caller, node.partitions.leader(topicName, partition), call);
+    }
+
+    /** Returns one description for each id, in the same order. The future never fails. */
+    CompletableFuture<List<TransactionDescription>> describe(Caller caller, List<String> ids) {
+        if (!creator.exists()) {
+            return CompletableFuture.completedFuture(
+                    ids.stream().map(id -> failed(id, notFound(id))).toList());
+        }
+        return Scatter.gather(
+                ids,
+                topic::coordinatorOf,
+                (coordinator, part) -> call(
+                                caller,
+                                coordinator,
+                                ForwardTransactionCallRequest.newBuilder()
+                                        .setDescribe(DescribeTransactionsRequest.newBuilder()
+                                                .addAllTransactionalIds(part)))
+                        .thenApply(response -> response.getDescribe().getTransactionsList()),
+                TransactionRouter::failed);
+    }
+
+    /** Returns the first {@code page_size} matching ids of the cluster, and an error for each missing coordinator. The future never fails. */
+    CompletableFuture<ListTransactionsResponse> list(Caller caller, ListTransactionsRequest request) {
+        List<CompletableFuture<ListTransactionsResponse>> parts = IntStream.range(
+                        0, creator.exists() ? TransactionSettings.TOPIC.shards() : 0)
+                .map(topic::leader)
+                .distinct()
+                .sorted()
+                .mapToObj(coordinator -> list(caller, coordinator, request))
+                .toList();
+        return Futures.all(parts).thenApply(found -> {
+            var merged = ListTransactionsResponse.newBuilder();
+            found.forEach(part -> merged.addAllErrors(part.getErrorsList()));
+            found.stream()
+                    .flatMap(part -> part.getTransactionsList().stream())
+                    .sorted(Comparator.comparing(TransactionDescription::getTransactionalId))
+                    .limit(request.getPageSize())
+                    .forEach(merged::addTransactions);
+            return merged.build();
+        });
+    }
+
+    private CompletableFuture<ListTransactionsResponse> list(
+            Caller caller, int coordinator, ListTransactionsRequest request) {
+        if (coordinator == 0) {
+            return CompletableFuture.completedFuture(incomplete(InternalTopic.notAvailable(
+                    "some transactional ids currently have no coordinator",
+                    "find the cause with varve cluster health")));
+        }
+        return call(caller, coordinator, ForwardTransactionCallRequest.newBuilder().setList(request))
+                .thenApply(ForwardTransactionCallResponse::getList)
+                .exceptionally(failure -> incomplete(BrokerException.errorOf(failure)));
+    }
+
+    private static ListTransactionsResponse incomplete(Error error) {
+        return ListTransactionsResponse.newBuilder().addErrors(error).build();
+    }
+
+    private CompletableFuture<ForwardTransactionCallResponse> call(
+            Caller caller, int target, ForwardTransactionCallRequest.Builder call) {
+        if (target == 0 || target == topic.self()) {
+            return node.call(call.build());
+        }
+        Duration timeout = Collections.min(List.of(FORWARD_TIMEOUT, caller.timeLeft()));
+        boolean isQuery = call.hasList() || call.hasDescribe() || call.hasListOpen();
+        return node.peers.forward(
+                target,
+                call.build(),
+                ForwardTransactionCallResponse.class,
+                timeout,
+                isQuery ? Outcome.OUTCOME_NOT_APPLIED : Outcome.OUTCOME_INDETERMINATE);
+    }
+
+    static TransactionDescription failed(String id, Error error) {
+        return TransactionDescription.newBuilder()
+                .setTransactionalId(id)
+                .setError(error)
+                .build();
+    }
+
+    /** The error while the coordinators' topic does not exist. */
+    static Error notFound(String id) {
+        return ErrorReasons.error(
+                ErrorReason.ERROR_REASON_TRANSACTIONAL_ID_NOT_FOUND,
+                "there is no transactional id " + id,
+                "list the ids with varve transaction list",
+                Outcome.OUTCOME_NOT_APPLIED,
+                Map.of("transactionalId", id));
+    }
+}
