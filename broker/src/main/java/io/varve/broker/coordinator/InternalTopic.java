@@ -15,6 +15,7 @@ import io.varve.proto.v1.Outcome;
 import io.varve.replication.Partition;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -54,6 +55,16 @@ public final class InternalTopic {
     /** Returns this node's id. */
     public int self() {
         return self;
+    }
+
+    /** Returns the topic's id, or empty if it does not exist yet. */
+    public Optional<UUID> id() {
+        return image.get().topic(topic.name()).map(TopicImage::id);
+    }
+
+    /** Returns the cluster's feature level. */
+    public int featureLevel() {
+        return image.get().featureLevel();
     }
 
     /** Returns the id of the node that leads this shard, or 0 if there is none. */

@@ -4,8 +4,10 @@ package io.varve.broker.coordinator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.varve.coordinator.CoordinatorLog;
+import io.varve.record.BatchHeader;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
+import io.varve.replication.AppendCompletion;
 import io.varve.replication.AppendResult;
 import io.varve.replication.Delivery;
 import io.varve.replication.Partition;
@@ -15,6 +17,8 @@ import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
 import io.varve.storage.Chunk;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
@@ -90,19 +94,36 @@ public final class PartitionCoordinatorLog implements CoordinatorLog {
     }
 
     @Override
-    public void append(int epoch, ByteBuffer batch, Appending appending) {
-        int size = batch.remaining();
-        ByteBuf bytes = allocator.directBuffer(size, size).writeBytes(batch);
+    public void append(int epoch, ByteBuffer batches, Appending appending) {
         // There is no timeout, because the shard appends nothing else until it knows the outcome.
         long deadline = nanoTime.getAsLong() + FOREVER_NANOS;
-        partition.append(new Append(Chunk.of(bytes), AckLevel.ALL, epoch, deadline, result -> {
+        List<Append> appends = new ArrayList<>(1);
+        int records = 0;
+        for (int at = batches.position(); at < batches.limit(); ) {
+            int size = BatchHeader.sizeInBytes(batches, at);
+            ByteBuf bytes = allocator.directBuffer(size, size).writeBytes(batches.slice(at, size));
+            // The batches are contiguous and are refused together, so the outcome of the last is that of all.
+            AppendCompletion completion = at + size == batches.limit() ? reporting(appending, records) : result -> {};
+            appends.add(new Append(Chunk.of(bytes), AckLevel.ALL, epoch, deadline, completion));
+            records += BatchHeader.recordCount(batches, at);
+            at += size;
+        }
+        if (appends.size() == 1) {
+            partition.append(appends.get(0));
+        } else {
+            partition.appendAll(appends);
+        }
+    }
+
+    private static AppendCompletion reporting(Appending appending, int recordsBefore) {
+        return result -> {
             if (result instanceof AppendResult.Appended appended) {
-                appending.onAppended(appended.baseOffset());
+                appending.onAppended(appended.baseOffset() - recordsBefore);
             } else if (result instanceof AppendResult.Rejected rejected) {
                 appending.onRefused(rejected.message());
             } else if (result instanceof AppendResult.Indeterminate unknown) {
                 appending.onUnknown(unknown.message());
             }
-        }));
+        };
     }
 }

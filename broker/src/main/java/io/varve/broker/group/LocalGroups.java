@@ -6,11 +6,15 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.WriteAdmissions;
+import io.varve.coordinator.core.CoordinatorException;
 import io.varve.group.GroupClient;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
+import io.varve.group.TransactionalProducer;
 import io.varve.proto.internal.v1.ForwardGroupCallRequest;
 import io.varve.proto.internal.v1.ForwardGroupCallResponse;
+import io.varve.proto.v1.CommitOffsetsRequest;
+import io.varve.proto.v1.CommitOffsetsResponse;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.DeleteGroupResult;
 import io.varve.proto.v1.DeleteOffsetsRequest;
@@ -68,10 +72,7 @@ public final class LocalGroups {
                                 call.getHeartbeat().getGroup())
                         .thenApply(response::setHeartbeat);
             case COMMIT_OFFSETS ->
-                hinted(
-                                coordinator.commit(client, call.getCommitOffsets()),
-                                call.getCommitOffsets().getGroup())
-                        .thenApply(response::setCommitOffsets);
+                commitOffsets(client, call.getCommitOffsets()).thenApply(response::setCommitOffsets);
             case FETCH_OFFSETS ->
                 fetchOffsets(call.getFetchOffsets()).thenApply(response.getFetchOffsetsBuilder()::addAllOffsets);
             case DELETE_OFFSETS ->
@@ -95,9 +96,46 @@ public final class LocalGroups {
         return filled.thenApply(done -> response.build());
     }
 
+    private CompletableFuture<CommitOffsetsResponse> commitOffsets(GroupClient client, CommitOffsetsRequest request) {
+        String group = request.getGroup();
+        if (request.getTransactionalId().isEmpty()) {
+            return hinted(coordinator.commit(client, request), group);
+        }
+        TransactionalProducer producer = producer(
+                group, request.getTransactionalId(), request.getProducerId(), (short) request.getProducerEpoch(), true);
+        return hinted(coordinator.commitInTransaction(client, request, producer.admission()), group);
+    }
+
+    /** @param adds whether a commit adds the group's shard to the transaction (V2) */
+    TransactionalProducer producer(
+            String group, String transactionalId, long producerId, short producerEpoch, boolean adds) {
+        int shard = GroupSettings.partitionOf(group);
+        // The topic exists, because only a shard that has loaded it asks.
+        return new TransactionalProducer(
+                producerId,
+                producerEpoch,
+                () -> Objects.requireNonNull(admissions)
+                        .ask(WriteAdmissions.request(
+                                transactionalId,
+                                producerId,
+                                producerEpoch,
+                                topic.id().orElseThrow(),
+                                shard,
+                                adds))
+                        .exceptionally(failure -> {
+                            throw new CoordinatorException(BrokerException.errorOf(failure));
+                        }));
+    }
+
     private CompletableFuture<List<CommittedOffset>> fetchOffsets(FetchOffsetsRequest request) {
-        return hinted(coordinator.positions(request.getGroup(), request.getPartitionsList()), request.getGroup())
-                .thenApply(offsets -> ordered(request.getPartitionsList(), offsets));
+        String group = request.getGroup();
+        List<PartitionName> partitions = request.getPartitionsList();
+        return hinted(
+                        request.getRequireStable()
+                                ? coordinator.stablePositions(group, partitions)
+                                : coordinator.positions(group, partitions),
+                        group)
+                .thenApply(offsets -> ordered(partitions, offsets));
     }
 
     /** Returns the offsets in the requested order, or by topic and partition if all were requested. */

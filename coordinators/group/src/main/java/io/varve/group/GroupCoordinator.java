@@ -4,28 +4,36 @@ package io.varve.group;
 import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.Done;
+import io.varve.coordinator.core.Reply;
 import io.varve.coordinator.core.Step;
 import io.varve.group.machine.KafkaGroups;
 import io.varve.group.machine.KafkaMachines;
+import io.varve.group.machine.KafkaTransactionalOffsets;
 import io.varve.loop.Loop;
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.GroupListing;
 import io.varve.proto.v1.HeartbeatRequest;
 import io.varve.proto.v1.HeartbeatResponse;
+import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.PartitionName;
 import io.varve.proto.v1.RemoveMemberResult;
 import io.varve.record.CoordinatorPosition;
 import io.varve.record.TransactionMarker;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -35,6 +43,8 @@ import java.util.function.Supplier;
 public final class GroupCoordinator implements AutoCloseable {
     /** The topic that keeps them. */
     public static final String TOPIC = "__consumer_offsets";
+
+    static final Duration MARKER_TIMEOUT = Duration.ofSeconds(8);
 
     /**
      * The coordinator's side of a member's heartbeat stream. Methods enqueue their work and do not block. Responses and the end of the session arrive
@@ -49,7 +59,12 @@ public final class GroupCoordinator implements AutoCloseable {
     }
 
     private final Coordinator<KafkaGroups> runtime;
-    private final MemberSessions sessions; // confined to the loop
+
+    // Confined to the loop.
+    private final MemberSessions sessions;
+    private final TransactionalCommits commits;
+    private final StableReads stableReads;
+    private final BoundedWaits<CompletableFuture<Done>> markers;
 
     /** @param onFailure receives unexpected exceptions, with a description of the failed activity */
     public GroupCoordinator(GroupSettings settings, Loop.Factory loops, BiConsumer<String, Throwable> onFailure) {
@@ -62,6 +77,9 @@ public final class GroupCoordinator implements AutoCloseable {
                 error -> sessions().endAll(error),
                 onFailure);
         this.sessions = new MemberSessions(settings, runtime);
+        this.commits = new TransactionalCommits(runtime);
+        this.stableReads = new StableReads(runtime);
+        this.markers = new BoundedWaits<>(runtime.loop(), MARKER_TIMEOUT, GroupCoordinator::timeOut);
     }
 
     private MemberSessions sessions() {
@@ -138,28 +156,92 @@ public final class GroupCoordinator implements AutoCloseable {
 
     // ---- transactions
 
-    /** Commits offsets as part of the request's transaction. The admission asks the transaction's coordinator (T10). */
+    /** Commits offsets as part of the request's transaction. See {@link TransactionalProducer} for the admission. */
     public CompletableFuture<CommitOffsetsResponse> commitInTransaction(
             GroupClient caller,
             CommitOffsetsRequest request,
             Supplier<CompletableFuture<CoordinatorPosition>> admission) {
-        throw new UnsupportedOperationException();
+        return writeInTransaction(
+                request.getGroup(),
+                new TransactionalProducer(request.getProducerId(), (short) request.getProducerEpoch(), admission),
+                KafkaTransactionalOffsets.commit(caller, request));
+    }
+
+    /** Like {@link #write}, for an operation whose records are part of the producer's transaction. It runs once the producer is admitted (T10). */
+    public <A> CompletableFuture<A> writeInTransaction(
+            String group, TransactionalProducer producer, Function<KafkaGroups, Step<A>> operation) {
+        return runtime.submit(reply -> commits.write(GroupSettings.partitionOf(group), producer, operation, reply));
     }
 
     /** Like {@link #positions}, but an offset that an open transaction may change has the error UNSTABLE_OFFSET_COMMIT (T22). */
     public CompletableFuture<List<CommittedOffset>> stablePositions(String group, List<PartitionName> partitions) {
-        throw new UnsupportedOperationException();
+        return readStable(
+                GroupSettings.partitionOf(group),
+                (groups, offset) -> groups.positions(group, partitions, offset),
+                found -> found.stream()
+                        .noneMatch(
+                                one -> one.getError().getReason() == ErrorReason.ERROR_REASON_UNSTABLE_OFFSET_COMMIT));
     }
 
-    /** Ends a transaction in one shard (T12, T21). */
+    /** Like {@link #read}, for a fetch of offsets that sees open transactions. An unstable result waits up to a second for their markers (T22). */
+    public <A> CompletableFuture<A> readStable(
+            int shard, BiFunction<KafkaGroups, Long, A> query, Predicate<A> isStable) {
+        return runtime.submit(reply -> stableReads.read(shard, query, isStable, reply));
+    }
+
+    /**
+     * Ends a transaction in one shard (T12, T21). The future completes when the marker is committed, and fails after a bounded time otherwise. An
+     * obsolete marker fails with TRANSACTION_COORDINATOR_FENCED or INVALID_PRODUCER_EPOCH.
+     */
     public CompletableFuture<Done> writeMarker(
             int shard, int leaderEpoch, TransactionMarker marker, CoordinatorPosition position) {
-        throw new UnsupportedOperationException();
+        return appendMarker(shard, groups -> {
+            int epoch = runtime.epoch(shard);
+            if (leaderEpoch != epoch) {
+                throw new CoordinatorException(
+                        leaderEpoch < epoch
+                                ? ErrorReason.ERROR_REASON_FENCED_LEADER_EPOCH
+                                : ErrorReason.ERROR_REASON_UNKNOWN_LEADER_EPOCH,
+                        GroupSettings.TOPIC.partitionName(shard) + " has leader epoch " + epoch + ", not "
+                                + leaderEpoch);
+            }
+            return groups.producers().end(marker, position);
+        });
     }
 
     /** Aborts a hanging transaction in one shard for an operator (T14). */
     public CompletableFuture<Done> abortOpenTransaction(int shard, long producerId, short producerEpoch) {
-        throw new UnsupportedOperationException();
+        return appendMarker(shard, groups -> groups.producers().abort(producerId, producerEpoch));
+    }
+
+    private CompletableFuture<Done> appendMarker(int shard, Function<KafkaGroups, Step<Done>> operation) {
+        CompletableFuture<Done> written = new CompletableFuture<>();
+        runtime.execute(() -> {
+            markers.add(written);
+            runtime.writeNow(
+                    shard,
+                    operation,
+                    Reply.of(
+                            done -> {
+                                markers.remove(written);
+                                written.complete(done);
+                            },
+                            error -> {
+                                markers.remove(written);
+                                written.completeExceptionally(new CoordinatorException(error));
+                            }));
+            stableReads.markerApplied(shard);
+        });
+        return written;
+    }
+
+    private static void timeOut(CompletableFuture<Done> marker) {
+        marker.completeExceptionally(new CoordinatorException(ErrorReasons.error(
+                ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
+                "the marker was not committed to " + TOPIC + " within " + MARKER_TIMEOUT.toSeconds() + " s",
+                "find the cause with varve cluster health",
+                Outcome.OUTCOME_INDETERMINATE,
+                Map.of())));
     }
 
     // ---- groups

@@ -81,9 +81,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
 
     /** Runs an operation, and completes with its answer when its records and all earlier ones are committed. */
     public <A> CompletableFuture<A> write(int shard, Function<M, Step<A>> operation) {
-        FutureReply<A> reply = new FutureReply<>();
-        loop.post(() -> writeNow(shard, operation, reply));
-        return reply.future;
+        return submit(reply -> writeNow(shard, operation, reply));
     }
 
     /** Like {@link #write}, but runs the operation within the call. Loop-only. */
@@ -93,9 +91,19 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
 
     /** Runs a query, which receives the offset of the committed snapshot. The answer may be stale if another node has just become the leader. */
     public <A> CompletableFuture<A> read(int shard, BiFunction<M, Long, A> operation) {
-        FutureReply<A> reply = new FutureReply<>();
-        loop.post(() -> withCore(shard, reply, core -> core.read(operation, reply)));
-        return reply.future;
+        return submit(reply -> readNow(shard, operation, reply));
+    }
+
+    /** Like {@link #read}, but runs and answers the query within the call. Loop-only. */
+    public <A> void readNow(int shard, BiFunction<M, Long, A> operation, Reply<A> reply) {
+        withCore(shard, reply, core -> core.read(operation, reply));
+    }
+
+    /** Runs a task on the loop, and completes with the result that the task gives to its reply. */
+    public <A> CompletableFuture<A> submit(Consumer<Reply<A>> task) {
+        CompletableFuture<A> future = new CompletableFuture<>();
+        loop.post(() -> task.accept(Reply.completing(future)));
+        return future;
     }
 
     private void withCore(int number, Reply<?> reply, Consumer<ShardCore<M>> action) {
@@ -212,20 +220,6 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         }
     }
 
-    private static final class FutureReply<A> implements Reply<A> {
-        private final CompletableFuture<A> future = new CompletableFuture<>();
-
-        @Override
-        public void answered(A answer) {
-            future.complete(answer);
-        }
-
-        @Override
-        public void failed(Error error) {
-            future.completeExceptionally(new CoordinatorException(error));
-        }
-    }
-
     /** Connects one core to its log, and moves the log's callbacks to the loop. */
     private final class Shard implements ShardPort {
         private final String name;
@@ -295,8 +289,8 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         }
 
         @Override
-        public void append(int epoch, ByteBuffer batch) {
-            log.append(epoch, batch, new CoordinatorLog.Appending() {
+        public void append(int epoch, ByteBuffer batches) {
+            log.append(epoch, batches, new CoordinatorLog.Appending() {
                 @Override
                 public void onAppended(long baseOffset) {
                     loop.post(() -> core().appended(epoch, baseOffset));

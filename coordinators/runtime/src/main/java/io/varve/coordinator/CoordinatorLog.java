@@ -23,13 +23,13 @@ public interface CoordinatorLog {
 
     /** Receives the outcome of an append. Exactly one method is called. */
     interface Appending {
-        /** The batch is committed, with the topic's durability. */
+        /** The batches are committed from this offset on, with the topic's durability. */
         void onAppended(long baseOffset);
 
-        /** The batch is not in the log and never will be. */
+        /** No batch is in the log or ever will be. */
         void onRefused(String why);
 
-        /** The batch may or may not be in the log. */
+        /** Each batch may or may not be in the log. */
         void onUnknown(String why);
     }
 
@@ -45,6 +45,9 @@ public interface CoordinatorLog {
     /** Reads from the log start offset, delivering batches as they are committed, until the caller closes the returned handle. */
     AutoCloseable load(int epoch, Loading loading);
 
-    /** Appends one batch if this node still leads in this epoch. The log takes the buffer. There is no timeout. */
-    void append(int epoch, ByteBuffer batch, Appending appending);
+    /**
+     * Appends one or more batches, which lie back to back in the buffer, if this node still leads in this epoch. All are refused or none (T21). The log
+     * takes the buffer. There is no timeout.
+     */
+    void append(int epoch, ByteBuffer batches, Appending appending);
 }

@@ -25,6 +25,7 @@ import io.varve.kafka.groups.OffsetCommit;
 import io.varve.kafka.groups.OffsetDelete;
 import io.varve.kafka.groups.OffsetFetch;
 import io.varve.kafka.groups.SyncGroup;
+import io.varve.kafka.groups.TxnOffsetCommit;
 import io.varve.kafka.records.DescribeProducers;
 import io.varve.kafka.records.Fetch;
 import io.varve.kafka.records.InitProducerId;
@@ -132,6 +133,7 @@ public final class KafkaListener implements ClientListener {
                 .serve(ApiKeys.OFFSET_COMMIT, 2, 10, new OffsetCommit(broker))
                 .serve(ApiKeys.OFFSET_FETCH, 1, 10, new OffsetFetch(broker))
                 .serve(ApiKeys.OFFSET_DELETE, 0, 0, new OffsetDelete(broker))
+                .serve(ApiKeys.TXN_OFFSET_COMMIT, 0, 5, new TxnOffsetCommit(broker))
                 .serve(ApiKeys.LIST_GROUPS, 0, 5, new ListGroups(broker))
                 .serve(ApiKeys.DESCRIBE_GROUPS, 0, 6, new DescribeGroups(broker))
                 .serve(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, new ConsumerGroupDescribe(broker))

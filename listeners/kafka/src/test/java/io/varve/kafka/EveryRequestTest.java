@@ -52,6 +52,7 @@ import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.AfterEach;
@@ -125,6 +126,11 @@ class EveryRequestTest {
             new OffsetFetchRequestData()
                     .setGroups(List.of(new OffsetFetchRequestData.OffsetFetchRequestGroup().setGroupId("g"))),
             new OffsetDeleteRequestData().setGroupId("g"),
+            new TxnOffsetCommitRequestData()
+                    .setTransactionalId("t")
+                    .setGroupId("g")
+                    .setTopics(List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic()
+                            .setPartitions(List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition())))),
             new DescribeGroupsRequestData().setGroups(List.of("g")),
             new ConsumerGroupDescribeRequestData().setGroupIds(List.of("g")),
             new DeleteGroupsRequestData().setGroupsNames(List.of("g")),
@@ -194,7 +200,7 @@ class EveryRequestTest {
                             .orElseThrow(() -> new AssertionError(key + " needs a sample request"));
             assertThat(listener.ask(range.maxVersion(), request).data().toString())
                     .as(key.toString())
-                    .containsPattern("errorCode=(29|30|31)\\b");
+                    .containsPattern("errorCode=(29|30|31|53)\\b");
         }
         assertThat(listener.node.commands).hasSize(commands);
     }

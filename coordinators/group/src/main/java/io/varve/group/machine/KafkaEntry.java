@@ -2,6 +2,7 @@
 package io.varve.group.machine;
 
 import io.varve.coordinator.core.Entry;
+import io.varve.record.BatchHeader;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.group.GroupCoordinatorRecordSerde;
@@ -19,7 +20,17 @@ final class KafkaEntry implements Entry {
     private final byte[] key;
     private final byte @Nullable [] value;
 
+    private final long producerId;
+    private final short producerEpoch;
+
     KafkaEntry(CoordinatorRecord record) {
+        this(record, BatchHeader.NO_PRODUCER_ID, BatchHeader.NO_PRODUCER_EPOCH);
+    }
+
+    /** A record in this producer's transaction. */
+    KafkaEntry(CoordinatorRecord record, long producerId, short producerEpoch) {
+        this.producerId = producerId;
+        this.producerEpoch = producerEpoch;
         this.record = record;
         this.key = SERDE.serializeKey(record);
         this.value = SERDE.serializeValue(record);
@@ -33,6 +44,16 @@ final class KafkaEntry implements Entry {
     @Override
     public byte @Nullable [] value() {
         return value;
+    }
+
+    @Override
+    public long producerId() {
+        return producerId;
+    }
+
+    @Override
+    public short producerEpoch() {
+        return producerEpoch;
     }
 
     /** Returns the group whose assignments this record may change, or null. */

@@ -79,6 +79,12 @@ final class KafkaErrors {
                         of + "members of the group are subscribed to this topic",
                         "stop the consumers first",
                         group);
+            case UNSTABLE_OFFSET_COMMIT ->
+                told(
+                        reason,
+                        of + "an open transaction has committed an offset for this partition",
+                        "try again; varve transaction list --open shows the open transactions",
+                        group);
             case INVALID_REGULAR_EXPRESSION ->
                 told(reason, of + detail, "use RE2 syntax, which has no look-around and no backreferences", group);
             default -> told(reason, of + detail, "", group);

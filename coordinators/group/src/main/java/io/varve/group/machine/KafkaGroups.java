@@ -4,6 +4,7 @@ package io.varve.group.machine;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.Entry;
+import io.varve.coordinator.core.MarkerEntry;
 import io.varve.coordinator.core.StateMachine;
 import io.varve.coordinator.core.Step;
 import io.varve.coordinator.core.Timers;
@@ -20,6 +21,9 @@ import io.varve.proto.v1.HeartbeatRequest;
 import io.varve.proto.v1.HeartbeatResponse;
 import io.varve.proto.v1.PartitionName;
 import io.varve.proto.v1.RemoveMemberResult;
+import io.varve.record.BatchHeader;
+import io.varve.record.CoordinatorPosition;
+import io.varve.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,6 +46,7 @@ import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.TransactionResult;
 import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
@@ -57,14 +62,13 @@ import org.slf4j.LoggerFactory;
 public final class KafkaGroups implements StateMachine {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaGroups.class);
     private static final long RETRY_MILLIS = 500;
-    private static final long NO_PRODUCER = -1;
-    private static final short NO_PRODUCER_EPOCH = -1;
 
     private final String name;
     private final Timers timers;
     private final Consumer<String> onGroupChanged;
     private final SnapshotRegistry snapshots = new SnapshotRegistry(new LogContext());
     private final GroupCoordinatorShard groups;
+    private final OffsetProducers producers;
     private final ReadablePatterns patterns = new ReadablePatterns(snapshots);
     /** Topics in which some group may have a position, by what they were called. */
     private final Map<Uuid, String> read = new HashMap<>();
@@ -75,7 +79,9 @@ public final class KafkaGroups implements StateMachine {
             String name,
             Function<SnapshotRegistry, Function<KafkaTimers, GroupCoordinatorShard>> made,
             Timers timers,
-            Consumer<String> onGroupChanged) {
+            Consumer<String> onGroupChanged,
+            Map<Long, CoordinatorPosition> admitted) {
+        this.producers = new OffsetProducers(name, admitted);
         this.timers = timers;
         this.onGroupChanged = onGroupChanged;
         this.name = name;
@@ -86,6 +92,10 @@ public final class KafkaGroups implements StateMachine {
         return groups;
     }
 
+    public OffsetProducers producers() {
+        return producers;
+    }
+
     TopicsView topics() {
         return topics.view();
     }
@@ -94,6 +104,24 @@ public final class KafkaGroups implements StateMachine {
 
     @Override
     public void load(long offset, @Nullable ByteBuffer key, @Nullable ByteBuffer value) {
+        load(offset, BatchHeader.NO_PRODUCER_ID, BatchHeader.NO_PRODUCER_EPOCH, key, value);
+    }
+
+    @Override
+    public void loadTransactional(
+            long offset, long producerId, short producerEpoch, @Nullable ByteBuffer key, @Nullable ByteBuffer value) {
+        load(offset, producerId, producerEpoch, key, value);
+        producers.forgetBefore(offset + 1);
+    }
+
+    @Override
+    public void loadMarker(long offset, TransactionMarker marker) {
+        replay(offset, marker);
+        producers.forgetBefore(offset + 1);
+    }
+
+    private void load(
+            long offset, long producerId, short producerEpoch, @Nullable ByteBuffer key, @Nullable ByteBuffer value) {
         if (key == null) {
             throw new IllegalStateException("the record at offset " + offset + " has no key");
         }
@@ -108,16 +136,31 @@ public final class KafkaGroups implements StateMachine {
                     e.getMessage());
             return;
         }
-        replay(offset, record);
+        replay(offset, producerId, producerEpoch, record);
     }
 
     @Override
     public void replay(long offset, Entry entry) {
-        replay(offset, ((KafkaEntry) entry).record);
+        if (entry instanceof MarkerEntry end) {
+            replay(offset, end.marker());
+        } else {
+            replay(offset, entry.producerId(), entry.producerEpoch(), ((KafkaEntry) entry).record);
+        }
     }
 
-    private void replay(long offset, CoordinatorRecord record) {
-        groups.replay(offset, NO_PRODUCER, NO_PRODUCER_EPOCH, record);
+    private void replay(long offset, TransactionMarker marker) {
+        groups.replayEndTransactionMarker(
+                marker.producerId(),
+                marker.producerEpoch(),
+                marker.commit() ? TransactionResult.COMMIT : TransactionResult.ABORT);
+        producers.replayMarker(offset, marker);
+    }
+
+    private void replay(long offset, long producerId, short producerEpoch, CoordinatorRecord record) {
+        groups.replay(offset, producerId, producerEpoch, record);
+        if (producerId != BatchHeader.NO_PRODUCER_ID) {
+            producers.replayRecord(offset, producerId, producerEpoch);
+        }
         patterns.replay(record);
         if (record.value() != null
                 && record.value().message() instanceof OffsetCommitValue position
@@ -130,6 +173,7 @@ public final class KafkaGroups implements StateMachine {
     public void begin(TopicsView view) {
         topics = new KafkaTopics(view);
         groups.onLoaded(topics);
+        producers.begin();
         scheduleOffsetCleanup();
     }
 
@@ -140,6 +184,7 @@ public final class KafkaGroups implements StateMachine {
 
     @Override
     public void revertTo(long offset) {
+        producers.revertTo(offset);
         snapshots.revertToSnapshot(offset);
         // Made anew: what is read as of the old one would see a group twice.
         snapshots.deleteSnapshot(offset);
@@ -149,6 +194,7 @@ public final class KafkaGroups implements StateMachine {
     @Override
     public void forgetBefore(long offset) {
         snapshots.deleteSnapshotsUpTo(offset);
+        producers.forgetBefore(offset);
     }
 
     @Override

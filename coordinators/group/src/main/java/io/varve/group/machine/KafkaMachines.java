@@ -4,6 +4,7 @@ package io.varve.group.machine;
 import com.yammer.metrics.core.MetricsRegistry;
 import io.varve.coordinator.core.Timers;
 import io.varve.group.GroupSettings;
+import io.varve.record.CoordinatorPosition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,8 @@ public final class KafkaMachines {
     private final Consumer<String> onGroupChanged;
     private final GroupCoordinatorConfig config;
     private final GroupConfigManager groupConfigs;
+    /** By shard and producer id; see {@link OffsetProducers}. Confined to the coordinator's loop. */
+    private final Map<Integer, Map<Long, CoordinatorPosition>> admitted = new HashMap<>();
     // Wanted by the state machine, which counts into it; nobody reads it.
     private final GroupCoordinatorMetrics metrics = new GroupCoordinatorMetrics(new MetricsRegistry(), new Metrics());
 
@@ -82,6 +85,7 @@ public final class KafkaMachines {
                         .withAuthorizerPlugin(Optional.empty())
                         .build(),
                 shardTimers,
-                onGroupChanged);
+                onGroupChanged,
+                admitted.computeIfAbsent(partition, absent -> new HashMap<>()));
     }
 }

@@ -104,6 +104,11 @@ final class OffsetMessages {
                     .forEach(topic -> topic.partitions()
                             .forEach(p -> codes.put(name(topic.name(), p.partitionIndex()), p.errorCode())));
         }
+        return results(in, codes, topics);
+    }
+
+    /** @param codes Kafka's error code for each partition that was passed to its state machine */
+    static CommitOffsetsResponse results(CommitOffsetsRequest in, Map<PartitionName, Short> codes, TopicsView topics) {
         CommitOffsetsResponse.Builder response = CommitOffsetsResponse.newBuilder();
         for (OffsetToCommit offset : in.getOffsetsList()) {
             CommittedOffset.Builder result = CommittedOffset.newBuilder()

@@ -21,9 +21,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard: a state machine and the partition that stores it. The records of operations are appended in batches, with one batch in flight at a time,
+ * One shard: a state machine and the partition that stores it. The records of operations are appended together, with one write in flight at a time,
  * and each operation is answered when its records are committed. This core is the only writer of its partition and appends nothing behind a rejected
- * batch, so it knows every offset in advance. *Not thread-safe.*
+ * write, so it knows every offset in advance. *Not thread-safe.*
  */
 public final class ShardCore<M extends StateMachine> {
     private enum Role {
@@ -45,7 +45,7 @@ public final class ShardCore<M extends StateMachine> {
     private final ShardPort port;
     private final int maxBatchBytes;
     private final Timers timers = new Timers();
-    private final Deque<OpenBatch> batches = new ArrayDeque<>(); // the first may be in flight, and the last may be open
+    private final Deque<OpenWrite> writes = new ArrayDeque<>(); // the first may be in flight, and the last may be open
     private Role role = Role.FOLLOWING;
     private TopicsView topics = TopicsView.EMPTY;
     private @Nullable M machine; // while loading or active
@@ -116,11 +116,11 @@ public final class ShardCore<M extends StateMachine> {
         }
         M loading = Objects.requireNonNull(machine);
         try {
-            BatchReader records = BatchReader.of(run, LOADED_BYTES_MAX);
+            BatchReader records = BatchReader.withControl(run, LOADED_BYTES_MAX);
             while (records.hasNext()) {
                 LogRecord r = records.next();
                 if (r.offset() >= committedOffset && r.offset() < loadEndOffset) {
-                    loading.load(r.offset(), r.key(), r.value());
+                    load(loading, records, r);
                 }
             }
             committedOffset = Math.max(committedOffset, records.nextOffset());
@@ -133,6 +133,17 @@ public final class ShardCore<M extends StateMachine> {
             return false;
         }
         return true;
+    }
+
+    private static void load(StateMachine loading, BatchReader batch, LogRecord record) {
+        if (batch.isControl()) {
+            loading.loadMarker(record.offset(), Objects.requireNonNull(batch.marker()));
+        } else if (batch.isTransactional()) {
+            loading.loadTransactional(
+                    record.offset(), batch.producerId(), batch.producerEpoch(), record.key(), record.value());
+        } else {
+            loading.load(record.offset(), record.key(), record.value());
+        }
     }
 
     /** Finishes the load: the end offset is reached, or the log has no records below it. */
@@ -148,9 +159,9 @@ public final class ShardCore<M extends StateMachine> {
         loading.begin(topics);
     }
 
-    /** The batch in flight is committed. */
+    /** The write in flight is committed. */
     public void appended(int ofEpoch, long baseOffset) {
-        OpenBatch done = batches.peekFirst();
+        OpenWrite done = writes.peekFirst();
         if (!isInFlight(ofEpoch) || done == null) {
             return;
         }
@@ -158,11 +169,11 @@ public final class ShardCore<M extends StateMachine> {
             lost(ofEpoch, "its records are at offset " + baseOffset + " instead of " + done.baseOffset);
             return;
         }
-        batches.removeFirst();
+        writes.removeFirst();
         inFlight = false;
         committedOffset = done.endOffset();
         M active = Objects.requireNonNull(machine);
-        if (batches.isEmpty()) {
+        if (writes.isEmpty()) {
             active.snapshot(committedOffset);
         }
         active.forgetBefore(committedOffset);
@@ -170,7 +181,7 @@ public final class ShardCore<M extends StateMachine> {
         send();
     }
 
-    /** The batch in flight is not in the log and never will be. It is rolled back, together with all batches behind it. */
+    /** The write in flight is not in the log and never will be. It is rolled back, together with all writes behind it. */
     public void refused(int ofEpoch, String why) {
         if (!isInFlight(ofEpoch)) {
             return;
@@ -185,7 +196,7 @@ public final class ShardCore<M extends StateMachine> {
 
     /** Timers are not part of a snapshot. Without this, a session whose removal was rolled back would have no timeout any more. */
     private void undoTimers() {
-        for (Iterator<OpenBatch> all = batches.descendingIterator(); all.hasNext(); ) {
+        for (Iterator<OpenWrite> all = writes.descendingIterator(); all.hasNext(); ) {
             List<Timers.Change> changes = all.next().timers;
             for (int i = changes.size() - 1; i >= 0; i--) {
                 timers.undo(changes.get(i));
@@ -193,7 +204,7 @@ public final class ShardCore<M extends StateMachine> {
         }
     }
 
-    /** The outcome of the batch in flight is unknown, or the log could not be read. The state is dropped and loaded again. */
+    /** The outcome of the write in flight is unknown, or the log could not be read. The state is dropped and loaded again. */
     public void lost(int ofEpoch, String why) {
         if (ofEpoch != epoch || (role != Role.ACTIVE && role != Role.LOADING)) {
             return;
@@ -318,11 +329,11 @@ public final class ShardCore<M extends StateMachine> {
         };
     }
 
-    // ---- batches
+    // ---- writes
 
     private void take(Step<?> step, List<Timers.Change> changes, Consumer<@Nullable Error> done) {
         if (step.entries().isEmpty()) {
-            OpenBatch last = batches.peekLast();
+            OpenWrite last = writes.peekLast();
             if (last == null) {
                 done.accept(null);
             } else { // The operation may have seen records that are not committed yet.
@@ -332,10 +343,7 @@ public final class ShardCore<M extends StateMachine> {
         }
         int size = 0;
         for (Entry entry : step.entries()) {
-            byte[] value = entry.value();
-            int upperBound =
-                    BatchBuilder.sizeUpperBound(entry.key().length, value == null ? 0 : value.length, List.of())
-                            - BatchHeader.SIZE_BYTES;
+            int upperBound = sizeUpperBound(entry);
             size += upperBound;
             if ((step.atomic() ? size : upperBound) > maxBatchBytes - BatchHeader.SIZE_BYTES) {
                 done.accept(ErrorReasons.error(
@@ -345,7 +353,7 @@ public final class ShardCore<M extends StateMachine> {
             }
         }
         try {
-            OpenBatch last = put(step, size);
+            OpenWrite last = put(step, size);
             if (step.replayed()) { // Otherwise the step's ending undoes all of its effects.
                 last.timers.addAll(changes);
             }
@@ -359,51 +367,59 @@ public final class ShardCore<M extends StateMachine> {
         send();
     }
 
-    /** Adds a step's records to the open batch, or to several batches, and returns the last one. */
-    private OpenBatch put(Step<?> step, int size) {
-        OpenBatch batch = openBatch(step.atomic() ? size : 0);
+    /** Adds a step's records to the open write, or to several writes, and returns the last one. */
+    private OpenWrite put(Step<?> step, int size) {
+        OpenWrite write = openWrite();
+        if (step.atomic() && !write.hasRoom(step.entries().get(0), size)) {
+            write = newWrite();
+        }
         for (Entry entry : step.entries()) {
-            if (!batch.add(timers.wallMillis(), entry)) {
-                batch = newBatch();
-                batch.add(timers.wallMillis(), entry);
+            if (!step.atomic() && !write.hasRoom(entry, sizeUpperBound(entry))) {
+                write = newWrite();
             }
+            write.add(timers.wallMillis(), entry);
             if (step.replayed()) {
                 Objects.requireNonNull(machine).replay(nextOffset, entry);
             }
             nextOffset++;
         }
-        return batch;
+        return write;
     }
 
-    private void wait(OpenBatch batch, Consumer<@Nullable Error> done) {
-        batch.waiting.add(done);
+    private static int sizeUpperBound(Entry entry) {
+        byte[] value = entry.value();
+        return BatchBuilder.sizeUpperBound(entry.key().length, value == null ? 0 : value.length, List.of())
+                - BatchHeader.SIZE_BYTES;
+    }
+
+    private void wait(OpenWrite write, Consumer<@Nullable Error> done) {
+        write.waiting.add(done);
         waiting++;
     }
 
-    private OpenBatch openBatch(int room) {
-        OpenBatch last = batches.peekLast();
-        boolean open = last != null && !(inFlight && batches.size() == 1);
-        return last != null && open && last.records.estimatedSizeBytes() + room <= maxBatchBytes ? last : newBatch();
+    private OpenWrite openWrite() {
+        OpenWrite last = writes.peekLast();
+        return last == null || (inFlight && writes.size() == 1) ? newWrite() : last;
     }
 
-    private OpenBatch newBatch() {
+    private OpenWrite newWrite() {
         Objects.requireNonNull(machine).snapshot(nextOffset);
-        OpenBatch batch = new OpenBatch(nextOffset, maxBatchBytes);
-        batches.addLast(batch);
-        return batch;
+        OpenWrite write = new OpenWrite(nextOffset, maxBatchBytes);
+        writes.addLast(write);
+        return write;
     }
 
     private void send() {
-        OpenBatch next = batches.peekFirst();
+        OpenWrite next = writes.peekFirst();
         if (!inFlight && next != null) {
             inFlight = true;
-            port.append(epoch, next.records.build());
+            port.append(epoch, next.build());
         }
     }
 
-    private void end(OpenBatch batch, @Nullable Error error) {
-        waiting -= batch.waiting.size();
-        for (Consumer<@Nullable Error> one : batch.waiting) {
+    private void end(OpenWrite write, @Nullable Error error) {
+        waiting -= write.waiting.size();
+        for (Consumer<@Nullable Error> one : write.waiting) {
             try {
                 one.accept(error);
             } catch (RuntimeException e) {
@@ -414,9 +430,9 @@ public final class ShardCore<M extends StateMachine> {
 
     private void endAll(Error error) {
         // A reply may submit another operation, which must find the queue empty.
-        List<OpenBatch> all = List.copyOf(batches);
-        batches.clear();
-        all.forEach(batch -> end(batch, error));
+        List<OpenWrite> all = List.copyOf(writes);
+        writes.clear();
+        all.forEach(write -> end(write, error));
     }
 
     // ---- the end of a leadership

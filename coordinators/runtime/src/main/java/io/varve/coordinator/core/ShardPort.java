@@ -11,8 +11,8 @@ public interface ShardPort {
     /** Requests another {@link ShardCore#lead} with the current log end offset, after a failed load or a write with an unknown outcome. */
     void reload(int epoch);
 
-    /** Appends a batch, whose buffer now belongs to the port. The result is {@link ShardCore#appended}, {@link ShardCore#refused} or {@link ShardCore#lost}. */
-    void append(int epoch, ByteBuffer batch);
+    /** Appends one or more batches, all or none. The buffer now belongs to the port. The result is {@link ShardCore#appended}, {@link ShardCore#refused} or {@link ShardCore#lost}. */
+    void append(int epoch, ByteBuffer batches);
 
     /** Reports an unexpected exception. The core continues if it can. */
     void failed(String doing, Throwable cause);

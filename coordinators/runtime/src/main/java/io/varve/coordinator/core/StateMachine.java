@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.coordinator.core;
 
+import io.varve.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,15 @@ public interface StateMachine {
      * the shard unavailable on this node until its next leadership change.
      */
     void load(long offset, @Nullable ByteBuffer key, @Nullable ByteBuffer value);
+
+    /** Like {@link #load}, for a record of a transaction. Its marker follows later, or is not in the log yet (T21). */
+    default void loadTransactional(
+            long offset, long producerId, short producerEpoch, @Nullable ByteBuffer key, @Nullable ByteBuffer value) {
+        throw new IllegalStateException("the record at offset " + offset + " is transactional");
+    }
+
+    /** Like {@link #load}, for a marker. Compaction may have removed the records of its transaction. */
+    default void loadMarker(long offset, TransactionMarker marker) {}
 
     /** Called once when the log is loaded, before the first operation. The machine may set timers from now on. */
     void begin(TopicsView topics);

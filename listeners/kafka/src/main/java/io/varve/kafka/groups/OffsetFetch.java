@@ -6,6 +6,7 @@ import io.varve.broker.admin.MetadataQueries;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
 import io.varve.group.machine.KafkaOffsets;
+import io.varve.group.machine.KafkaTransactionalOffsets;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
@@ -35,19 +36,18 @@ public record OffsetFetch(Broker broker) implements Handler<OffsetFetchRequestDa
         // nowhere else.
         call.answer(GroupRequests.each(
                         groups,
-                        group -> fetch(call, group),
+                        group -> fetch(call, group, request.requireStable()),
                         (group, error) -> OffsetFetchResponse.groupError(group, error, version))
                 .thenApply(results ->
                         new OffsetFetchResponse.Builder(results).build(version).data()));
     }
 
-    private CompletableFuture<OffsetFetchResponseGroup> fetch(Call call, OffsetFetchRequestGroup group) {
+    private CompletableFuture<OffsetFetchResponseGroup> fetch(
+            Call call, OffsetFetchRequestGroup group, boolean requireStable) {
         GroupCoordinator groups = broker.groups().forDescribe(call.caller(), group.groupId());
-        int shard = GroupSettings.partitionOf(group.groupId());
         boolean byId = call.version() >= WITH_IDS;
         if (group.topics() == null) {
-            return groups.read(shard, KafkaOffsets.fetch(group, call.version(), byId))
-                    .thenApply(all -> visible(call, all));
+            return read(groups, group, call.version(), requireStable).thenApply(all -> visible(call, all));
         }
         List<OffsetFetchRequestTopics> allowed = new ArrayList<>();
         List<OffsetFetchResponseTopics> denied = new ArrayList<>();
@@ -60,9 +60,18 @@ public record OffsetFetch(Broker broker) implements Handler<OffsetFetchRequestDa
             }
         }
         OffsetFetchRequestGroup wanted = group.duplicate().setTopics(allowed);
-        return groups.read(shard, KafkaOffsets.fetch(wanted, call.version(), byId))
+        return read(groups, wanted, call.version(), requireStable)
                 .exceptionally(failure -> OffsetFetchResponse.groupError(wanted, Codes.error(failure), call.version()))
                 .thenApply(answer -> answer.setTopics(GroupRequests.concat(answer.topics(), denied)));
+    }
+
+    private static CompletableFuture<OffsetFetchResponseGroup> read(
+            GroupCoordinator groups, OffsetFetchRequestGroup group, short version, boolean requireStable) {
+        int shard = GroupSettings.partitionOf(group.groupId());
+        var query = KafkaOffsets.fetch(group, version, version >= WITH_IDS);
+        return requireStable
+                ? groups.readStable(shard, query, KafkaTransactionalOffsets::isStable)
+                : groups.read(shard, query);
     }
 
     /** A client that asks for all offsets learns nothing of the topics that it may not describe. */

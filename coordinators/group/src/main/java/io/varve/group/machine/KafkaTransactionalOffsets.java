@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.group.machine;
+
+import io.varve.coordinator.core.Step;
+import io.varve.coordinator.core.TopicsView;
+import io.varve.group.GroupClient;
+import io.varve.proto.v1.CommitOffsetsRequest;
+import io.varve.proto.v1.CommitOffsetsResponse;
+import io.varve.proto.v1.PartitionName;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.IllegalGenerationException;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetCommitResponsePartition;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetCommitResponseTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
+
+/** Commits offsets in a transaction, in the classes of Kafka's protocol (T22). Stateless. */
+public final class KafkaTransactionalOffsets {
+    private KafkaTransactionalOffsets() {}
+
+    /** The producer must have been admitted (T10). A refusal is part of the answer. */
+    public static Function<KafkaGroups, Step<TxnOffsetCommitResponseData>> commit(
+            KafkaCaller caller, TxnOffsetCommitRequestData request) {
+        return groups -> {
+            try {
+                return store(groups, caller, request);
+            } catch (ApiException e) {
+                return Step.of(List.of(), TxnOffsetCommitRequest.getErrorResponse(request, Errors.forException(e)));
+            }
+        };
+    }
+
+    /** The same for a native request, whose member is refused with the errors of a plain commit. */
+    public static Function<KafkaGroups, Step<CommitOffsetsResponse>> commit(
+            GroupClient caller, CommitOffsetsRequest request) {
+        return groups -> {
+            MemberMessages.checkGroup(request.getGroup());
+            Step<TxnOffsetCommitResponseData> step = KafkaErrors.orRefusal(request.getGroup(), () -> {
+                try {
+                    return store(
+                            groups,
+                            new KafkaCaller(caller, ApiKeys.TXN_OFFSET_COMMIT),
+                            toKafka(request, groups.topics()));
+                } catch (IllegalGenerationException e) {
+                    throw groups.epochOf(request.getGroup(), request.getMemberId()) < 0
+                            ? Errors.UNKNOWN_MEMBER_ID.exception()
+                            : Errors.STALE_MEMBER_EPOCH.exception(
+                                    "member epoch " + request.getMemberEpoch() + " is not the member's current one");
+                }
+            });
+            Map<PartitionName, Short> codes = new HashMap<>();
+            step.answer()
+                    .topics()
+                    .forEach(topic -> topic.partitions()
+                            .forEach(one -> codes.put(
+                                    OffsetMessages.name(topic.name(), one.partitionIndex()), one.errorCode())));
+            return Step.of(step.entries(), OffsetMessages.results(request, codes, groups.topics()));
+        };
+    }
+
+    private static TxnOffsetCommitRequestData toKafka(CommitOffsetsRequest request, TopicsView topics) {
+        OffsetCommitRequestData plain = OffsetMessages.commit(request, topics);
+        TxnOffsetCommitRequestData converted = new TxnOffsetCommitRequestData()
+                .setGroupId(plain.groupId())
+                .setMemberId(plain.memberId())
+                .setGenerationId(plain.generationIdOrMemberEpoch())
+                .setProducerId(request.getProducerId())
+                .setProducerEpoch((short) request.getProducerEpoch());
+        plain.topics()
+                .forEach(topic -> converted
+                        .topics()
+                        .add(new TxnOffsetCommitRequestTopic()
+                                .setName(topic.name())
+                                .setPartitions(topic.partitions().stream()
+                                        .map(one -> new TxnOffsetCommitRequestPartition()
+                                                .setPartitionIndex(one.partitionIndex())
+                                                .setCommittedOffset(one.committedOffset())
+                                                .setCommittedLeaderEpoch(one.committedLeaderEpoch())
+                                                .setCommittedMetadata(one.committedMetadata()))
+                                        .toList())));
+        return converted;
+    }
+
+    private static Step<TxnOffsetCommitResponseData> store(
+            KafkaGroups groups, KafkaCaller caller, TxnOffsetCommitRequestData request) {
+        TxnOffsetCommitRequestData storable = request.duplicate().setTopics(new ArrayList<>());
+        List<TxnOffsetCommitResponseTopic> unknown = new ArrayList<>();
+        for (TxnOffsetCommitRequestTopic topic : request.topics()) {
+            TopicsView.Topic known = groups.topics().topic(topic.name());
+            List<TxnOffsetCommitRequestPartition> existing = new ArrayList<>();
+            List<TxnOffsetCommitRequestPartition> missing = new ArrayList<>();
+            for (TxnOffsetCommitRequestPartition one : topic.partitions()) {
+                boolean exists =
+                        known != null && one.partitionIndex() >= 0 && one.partitionIndex() < known.partitions();
+                (exists ? existing : missing).add(one);
+            }
+            if (!existing.isEmpty()) {
+                storable.topics()
+                        .add(new TxnOffsetCommitRequestTopic()
+                                .setName(topic.name())
+                                .setPartitions(existing));
+            }
+            if (!missing.isEmpty()) {
+                unknown.add(refused(topic.name(), missing, Errors.UNKNOWN_TOPIC_OR_PARTITION));
+            }
+        }
+        if (storable.topics().isEmpty()) {
+            return Step.of(List.of(), new TxnOffsetCommitResponseData().setTopics(unknown));
+        }
+        var result = groups.shard().commitTransactionalOffset(caller, storable);
+        unknown.forEach(topic -> add(result.response().topics(), topic));
+        return Step.of(
+                result.records().stream()
+                        .map(record -> new KafkaEntry(
+                                withTopicId(record, groups.topics()), request.producerId(), request.producerEpoch()))
+                        .toList(),
+                result.response());
+    }
+
+    /** Kafka stores no topic id with a transactional offset. Without one, the offset would outlive its topic and apply to a new topic of that name. */
+    private static CoordinatorRecord withTopicId(CoordinatorRecord record, TopicsView topics) {
+        TopicsView.Topic topic = Objects.requireNonNull(topics.topic(((OffsetCommitKey) record.key()).topic()));
+        ((OffsetCommitValue) record.value().message()).setTopicId(KafkaTopics.id(topic.id()));
+        return record;
+    }
+
+    /** A topic is answered once, also if only some of its partitions are refused. */
+    private static void add(List<TxnOffsetCommitResponseTopic> answers, TxnOffsetCommitResponseTopic refused) {
+        answers.stream()
+                .filter(answer -> answer.name().equals(refused.name()))
+                .findFirst()
+                .ifPresentOrElse(
+                        answer -> answer.partitions().addAll(refused.partitions()), () -> answers.add(refused));
+    }
+
+    /** Returns the answer for partitions whose offsets are not committed. */
+    public static TxnOffsetCommitResponseTopic refused(
+            String topic, List<TxnOffsetCommitRequestPartition> partitions, Errors error) {
+        TxnOffsetCommitResponseTopic answer = new TxnOffsetCommitResponseTopic().setName(topic);
+        partitions.forEach(one -> answer.partitions()
+                .add(new TxnOffsetCommitResponsePartition()
+                        .setPartitionIndex(one.partitionIndex())
+                        .setErrorCode(error.code())));
+        return answer;
+    }
+
+    /** Returns whether no offset in a fetch's answer is part of an open transaction. */
+    public static boolean isStable(OffsetFetchResponseGroup answer) {
+        return answer.topics().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .noneMatch(one -> one.errorCode() == Errors.UNSTABLE_OFFSET_COMMIT.code());
+    }
+}
