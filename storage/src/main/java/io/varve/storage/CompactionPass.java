@@ -7,6 +7,9 @@ package io.varve.storage;
  * segments from the log's start up to that point, without the records that a later record of the same key supersedes.
  * Offsets never change: removed records leave an empty batch, or a batch with fewer records than offsets (I9).
  *
+ * <p>A pass ends before the first transaction that has no marker below the high watermark. It removes the records of aborted transactions, which
+ * supersede nothing (T19), and the markers of transactions that have had no records for the delete retention (T20).
+ *
  * <p>A segment is replaced by an atomic rename that is serialized with the log's writes, so a crash leaves either the
  * old or the new segment. Reads in progress are not affected. A truncation, reset or failure of the log ends the pass,
  * and the next pass starts over.

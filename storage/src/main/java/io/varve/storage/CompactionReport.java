@@ -5,7 +5,7 @@ package io.varve.storage;
  * What a pass of compaction did.
  *
  * @param keys distinct keys that the pass noted
- * @param complete false if the map of keys was too small for all that could have been compacted: another pass is due
+ * @param complete false if the pass ended early, for lack of memory or at a transaction whose marker is not durable yet
  * @param compactedTo below this offset only the last record of each key is left
  * @param bytesRead of the log, more than once if need be
  * @param bytesWritten to new segments
@@ -27,7 +27,7 @@ public record CompactionReport(
     /**
      * What a pass found below {@link #compactedTo}.
      *
-     * @param removed superseded records, and tombstones that had their time
+     * @param removed superseded and aborted records, and expired tombstones
      * @param withoutKey stay where they are: no later record supersedes them
      */
     public record Records(long removed, long withoutKey) {}

@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
+import java.util.function.LongPredicate;
+
 /**
- * What a pass of compaction may do.
+ * The limits of one compaction pass. <i>Immutable.</i>
  *
- * @param nowMillis the wall clock, milliseconds since 1970
- * @param highWatermark nothing at or above it is looked at
- * @param keyMapBytes heap for the map of keys, see {@link CompactionPass}; a pass takes less if it needs less
- *     <p><i>immutable</i>
+ * @param nowMillis the wall-clock time
+ * @param highWatermark batches and markers at or above it are ignored
+ * @param lastStableOffset the replica's own; the pass compacts only segments below it (T19)
+ * @param isKnownProducer whether the replica still has state for a producer id; the last batches of other producers are not retained
+ * @param keyMapBytes the heap that the key map may use, see {@link CompactionPass}
  */
-public record CompactionRequest(long nowMillis, long highWatermark, long keyMapBytes) {
+public record CompactionRequest(
+        long nowMillis, long highWatermark, long lastStableOffset, LongPredicate isKnownProducer, long keyMapBytes) {
     /** Enough for the keys of any batch of ordinary size. */
     public static final long KEY_MAP_BYTES_MIN = 64 << 10;
 
@@ -22,5 +26,10 @@ public record CompactionRequest(long nowMillis, long highWatermark, long keyMapB
                     "invalid compaction request: time " + nowMillis + ", high watermark " + highWatermark
                             + ", key map of " + keyMapBytes + " bytes (the minimum is " + KEY_MAP_BYTES_MIN + ")");
         }
+    }
+
+    /** Creates a request without a replica's state. Every producer counts as known, and the pass finds open transactions only in the log. */
+    public CompactionRequest(long nowMillis, long highWatermark, long keyMapBytes) {
+        this(nowMillis, highWatermark, highWatermark, producerId -> true, keyMapBytes);
     }
 }

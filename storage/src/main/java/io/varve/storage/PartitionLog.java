@@ -209,9 +209,12 @@ public interface PartitionLog {
      */
     long retentionStart(long nowMillis, long highWatermark) throws LogException;
 
+    /** Returns whether a pass is due for the segments below {@code stableOffset}. This method may block on file I/O. */
+    boolean isCompactionDue(long nowMillis, long stableOffset);
+
     /**
      * Starts a compaction pass if one is due according to {@link LogSettings#compaction} and none is running. The pass
-     * covers only sealed segments below the high watermark. The caller must close it. This method may block on file
+     * covers only sealed segments below the last stable offset. The caller must close it. This method may block on file
      * I/O.
      */
     Optional<CompactionPass> compaction(CompactionRequest request);

@@ -36,7 +36,7 @@ public final class SegmentDump {
      *
      * @param position where it begins in the file
      * @param sizeBytes up to the next one; to the end of the file if that cannot be found
-     * @param header its header, to be read at 0 with the accessors of {@code BatchHeader}; read-only
+     * @param header its header, to be read at 0 with the accessors of {@code BatchHeader}; read-only. An intact marker is whole.
      * @param problem what is wrong with it; if its length is not to be believed, it is the last one and its header means nothing
      */
     public record Batch(long position, long sizeBytes, ByteBuffer header, Optional<String> problem) {
@@ -82,7 +82,12 @@ public final class SegmentDump {
                     : "no valid batch: the declared size is " + size + ", and " + left + " bytes remain";
             return batch(header, left, Optional.of(why));
         }
-        return batch(header, size, check(header, (int) size));
+        Optional<String> problem = check(header, (int) size);
+        if (problem.isEmpty() && BatchHeader.isControl(header, 0)) {
+            header = ByteBuffer.allocate((int) size);
+            file.read(header, position);
+        }
+        return batch(header, size, problem);
     }
 
     private Optional<String> check(ByteBuffer header, int size) throws IOException {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
+import io.varve.record.TransactionMarker;
 import io.varve.storage.file.RealFiles;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -41,6 +42,23 @@ class KafkaReadsOurSegmentsTest {
         }
         assertThat(readByKafka(root.resolve("logs").resolve(Directories.LOG.toString())))
                 .isEqualTo(expected);
+    }
+
+    @Test
+    void shouldFindAMarkerByItsTimestampAsKafkaDoes(@TempDir Path temporary) throws Exception {
+        Path root = temporary.resolve("d");
+        try (DataDirectory directory = Directories.format(new RealFiles(), root, LogSettings.DEFAULT)) {
+            PartitionLog log = directory.create(Directories.LOG, LogSettings.DEFAULT);
+            log.stage(at(0, 1, Batches.produced(100, "a")));
+            log.stage(at(1, 1, Batches.chunk(new TransactionMarker(7, (short) 0, true, 1).encode(200))));
+            log.stage(at(2, 1, Batches.produced(300, "b")));
+
+            Path segment = root.resolve("logs/" + Directories.LOG + "/00000000000000000000.log");
+            try (FileRecords kafkas = FileRecords.open(segment.toFile(), false)) {
+                assertThat(kafkas.searchForTimestamp(150, 0, 0).offset).isEqualTo(1);
+            }
+            assertThat(log.offsetForTimestamp(150, 3)).contains(new TimestampOffset(1, 200, 1));
+        }
     }
 
     private static List<String> readByKafka(Path folder) throws Exception {

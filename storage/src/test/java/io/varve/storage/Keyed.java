@@ -37,13 +37,17 @@ record Keyed(long offset, @Nullable String key, @Nullable String value, long tim
     /** Runs a whole pass, on a pool that needs no help. */
     static Optional<CompactionReport> compact(PartitionLog log, long now, long highWatermark, long mapBytes)
             throws LogException {
-        Optional<CompactionPass> due = log.compaction(new CompactionRequest(now, highWatermark, mapBytes));
+        return compact(log, new CompactionRequest(now, highWatermark, mapBytes));
+    }
+
+    static Optional<CompactionReport> compact(PartitionLog log, CompactionRequest request) throws LogException {
+        Optional<CompactionPass> due = log.compaction(request);
         if (due.isEmpty()) {
             return Optional.empty();
         }
         try (CompactionPass pass = due.get()) {
             while (!pass.isDone()) {
-                pass.step(300, now);
+                pass.step(300, request.nowMillis());
             }
             return Optional.of(pass.report());
         }

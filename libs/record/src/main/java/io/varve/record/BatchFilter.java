@@ -53,6 +53,15 @@ public final class BatchFilter {
         return kept == null ? null : rebuilt(batch, at, kept, size, count);
     }
 
+    /**
+     * Returns the batch without any record. The records are not decompressed.
+     *
+     * @return a heap buffer from position 0 to limit
+     */
+    public static ByteBuffer withoutRecords(ByteBuffer batch, int at) {
+        return rebuilt(batch, at, new byte[BatchHeader.SIZE_BYTES], BatchHeader.SIZE_BYTES, 0);
+    }
+
     private static int recordsBytes(ByteBuffer batch, int at, ByteBuffer memory) {
         return memory == batch ? BatchHeader.sizeInBytes(batch, at) - BatchHeader.SIZE_BYTES : memory.limit();
     }

@@ -19,8 +19,10 @@ public final class BatchTimes {
     /** Whether the header's max timestamp can be the newest one of the records. Reads only the header. */
     public static boolean hasPlausibleMax(ByteBuffer b, int at) {
         long max = BatchHeader.maxTimestamp(b, at);
-        // The base timestamp is the producer's, so it may be later than the leader's clock.
+        // The base timestamp is the producer's, so it may be later than the leader's clock. In a marker it may be the
+        // delete horizon.
         return BatchHeader.timestampType(b, at) == TimestampType.LOG_APPEND_TIME
+                || BatchHeader.isControl(b, at)
                 || (max > 0 && max >= BatchHeader.baseTimestamp(b, at));
     }
 

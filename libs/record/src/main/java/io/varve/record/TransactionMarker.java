@@ -8,8 +8,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The end of a transaction in one partition, which is stored as Kafka's control batch (T12). <i>Immutable.</i> */
 public record TransactionMarker(long producerId, short producerEpoch, boolean commit, int coordinatorEpoch) {
-    /** The size of the control batch. */
+    /** The size of the control batch as it is appended. */
     public static final int SIZE_BYTES = 78;
+
+    /** The size of the control batch with a delete horizon, at most. */
+    public static final int SIZE_BYTES_MAX = SIZE_BYTES + Varints.LONG_BYTES_MAX - 1;
+
+    /** The result of {@link #deleteHorizonMillis} for a marker without one. */
+    public static final long NO_DELETE_HORIZON = -1;
 
     private static final short VERSION = 0;
     private static final short ABORT = 0;
@@ -69,6 +75,36 @@ public record TransactionMarker(long producerId, short producerEpoch, boolean co
             throw notAMarker(b, at);
         }
         throw notAMarker(b, at);
+    }
+
+    /** Returns the time from which compaction may remove the marker at index {@code at}, or {@link #NO_DELETE_HORIZON}. Reads only the header. */
+    public static long deleteHorizonMillis(ByteBuffer b, int at) {
+        int both = BatchHeader.CONTROL_BIT | BatchHeader.DELETE_HORIZON_BIT;
+        return (BatchHeader.attributes(b, at) & both) == both ? BatchHeader.baseTimestamp(b, at) : NO_DELETE_HORIZON;
+    }
+
+    /**
+     * Returns a heap buffer with a copy of the marker at index {@code at} that has a delete horizon (T20). As in Kafka, the horizon replaces the base
+     * timestamp, and the record's delta preserves its timestamp.
+     */
+    public static ByteBuffer withDeleteHorizon(ByteBuffer b, int at, long horizonMillis) {
+        ByteBuffer rest = b.slice(at + BatchHeader.SIZE_BYTES, BatchHeader.sizeInBytes(b, at) - BatchHeader.SIZE_BYTES);
+        skipVarint(rest); // length
+        byte attributes = rest.get();
+        skipVarint(rest); // timestamp delta
+        long delta = BatchHeader.maxTimestamp(b, at) - horizonMillis;
+        int length = 1 + Varints.sizeOf(delta) + rest.remaining();
+        byte[] bytes = new byte[BatchHeader.SIZE_BYTES + Varints.sizeOf(length) + length];
+        int next = Varints.put(bytes, BatchHeader.SIZE_BYTES, length);
+        bytes[next] = attributes;
+        rest.get(bytes, Varints.put(bytes, next + 1, delta), rest.remaining());
+
+        ByteBuffer copy = ByteBuffer.wrap(bytes).put(0, b, at, BatchHeader.SIZE_BYTES);
+        copy.putInt(BatchHeader.LENGTH_AT, bytes.length - BatchHeader.PREFIX_BYTES);
+        copy.putShort(
+                BatchHeader.ATTRIBUTES_AT, (short) (BatchHeader.attributes(b, at) | BatchHeader.DELETE_HORIZON_BIT));
+        copy.putLong(BatchHeader.BASE_TIMESTAMP_AT, horizonMillis);
+        return copy.putInt(BatchHeader.CRC_AT, BatchHeader.computeCrc(copy, 0));
     }
 
     private static void skipVarint(ByteBuffer record) {

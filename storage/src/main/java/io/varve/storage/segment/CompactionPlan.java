@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
-import io.varve.storage.CompactionRequest;
 import io.varve.storage.CompactionSettings;
 import io.varve.storage.LogException;
 import java.util.ArrayList;
@@ -11,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a pass would look at: sealed segments below the high watermark that are old enough.
+ * What a pass would look at: sealed segments below the last stable offset that are old enough.
  *
  * @param segments from the log's start on, oldest first
  * @param dirtyFrom what was compacted before ends here
@@ -45,20 +44,19 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
     }
 
     /** Empty if no pass is due. */
-    static Optional<CompactionPlan> find(LogState state, CompactionRequest request) {
+    static Optional<CompactionPlan> find(LogState state, long now, long stableOffset) {
         CompactionSettings settings = state.settings().compaction();
         CompactionMark mark = state.compaction.mark();
         if (!settings.enabled() || !state.health.isUsable()) {
             return Optional.empty();
         }
-        long now = request.nowMillis();
         List<Segment> clean = new ArrayList<>();
         long cleanBytes = 0;
         long dirtyBytes = 0;
         boolean overdue = false;
         for (Segment segment : state.segments().sealed()) {
             boolean young = settings.minLagMillis() > 0 && now - segment.timestampBound() < settings.minLagMillis();
-            if (segment.endOffset() > Math.min(request.highWatermark(), state.offsets.flushedEnd()) || young) {
+            if (segment.endOffset() > Math.min(stableOffset, state.offsets.flushedEnd()) || young) {
                 break;
             }
             clean.add(segment);
@@ -71,7 +69,10 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
         }
         boolean dirtyEnough =
                 dirtyBytes > 0 && dirtyBytes >= settings.minDirtyRatio() * ((double) cleanBytes + dirtyBytes);
-        boolean due = dirtyEnough || overdue || mark.anyMayGo(now, settings.deleteRetentionMillis());
+        boolean due = dirtyEnough
+                || overdue
+                || now >= state.markersDueMillis
+                || mark.anyMayGo(now, settings.deleteRetentionMillis());
         if (clean.isEmpty() || !due) {
             return Optional.empty();
         }

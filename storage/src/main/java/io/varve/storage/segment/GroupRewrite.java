@@ -5,6 +5,7 @@ import io.varve.record.BatchFilter;
 import io.varve.record.BatchHeader;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.KeyCursor;
+import io.varve.storage.TransactionOutcomes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -22,6 +23,8 @@ final class GroupRewrite implements AutoCloseable {
             KeyMap latest,
             long endOffset,
             ProducerEnds producers,
+            TransactionOutcomes outcomes,
+            MarkerExpiry markers,
             CompactionMark mark,
             long nowMillis,
             long retention) {}
@@ -33,6 +36,7 @@ final class GroupRewrite implements AutoCloseable {
     private final Path path;
     private final BatchRun run;
     private final CompactedWriter writer;
+    private boolean markersChanged;
     private long removed;
     private long withoutKey;
     private long removedTombstonesEnd;
@@ -60,21 +64,39 @@ final class GroupRewrite implements AutoCloseable {
 
     private boolean rewrite(ByteBuffer batch, int at) throws IOException {
         boolean last = rules.producers.isLast(batch, at);
-        if (BatchHeader.isControl(batch, at)) {
-            writer.add(batch, at);
-        } else if (BatchHeader.recordCount(batch, at) == 0) {
+        if (!BatchHeader.isControl(batch, at) && BatchHeader.recordCount(batch, at) == 0) {
             addEmpty(batch, at, last);
+        } else if (BatchHeader.baseOffset(batch, at) >= rules.endOffset) {
+            writer.add(batch, at);
+        } else if (BatchHeader.isControl(batch, at)) {
+            rewriteMarker(batch, at, last);
         } else {
-            ByteBuffer thinned = thinned(batch, at);
-            if (thinned == null) {
-                writer.add(batch, at);
-            } else if (BatchHeader.recordCount(thinned, 0) == 0) {
-                addEmpty(thinned, 0, last);
-            } else {
-                writer.add(thinned, 0);
-            }
+            rewriteData(batch, at, last);
         }
         return true;
+    }
+
+    private void rewriteMarker(ByteBuffer batch, int at, boolean last) throws IOException {
+        ByteBuffer marker = rules.markers.rewrite(batch, at, last, rules.nowMillis);
+        markersChanged |= marker == null || BatchHeader.crc(marker, 0) != BatchHeader.crc(batch, at);
+        if (marker == null) {
+            removedTombstonesEnd = BatchHeader.nextOffset(batch, at); // T20
+            writer.addEmpty(batch, at);
+        } else {
+            writer.add(marker, 0);
+        }
+    }
+
+    private void rewriteData(ByteBuffer batch, int at, boolean last) throws IOException {
+        ByteBuffer thinned = thinned(batch, at);
+        rules.markers.noteData(batch, at, thinned == null || BatchHeader.recordCount(thinned, 0) > 0);
+        if (thinned == null) {
+            writer.add(batch, at);
+        } else if (BatchHeader.recordCount(thinned, 0) == 0) {
+            addEmpty(thinned, 0, last);
+        } else {
+            writer.add(thinned, 0);
+        }
     }
 
     private void addEmpty(ByteBuffer batch, int at, boolean lastOfProducer) throws IOException {
@@ -86,8 +108,9 @@ final class GroupRewrite implements AutoCloseable {
     }
 
     private @Nullable ByteBuffer thinned(ByteBuffer batch, int at) {
-        if (BatchHeader.baseOffset(batch, at) >= rules.endOffset) {
-            return null;
+        if (rules.outcomes.isAborted(batch, at)) { // T19
+            removed += BatchHeader.recordCount(batch, at);
+            return BatchFilter.withoutRecords(batch, at);
         }
         try {
             return BatchFilter.thin(batch, at, LogCompaction.MAX_DECOMPRESSED_BYTES, this::keeps);
@@ -127,7 +150,7 @@ final class GroupRewrite implements AutoCloseable {
     Segment finish() throws IOException {
         writer.finish();
         writer.close();
-        if (group.size() == 1 && writer.sizeBytes() == group.get(0).sizeBytes() && removed == 0) {
+        if (group.size() == 1 && writer.sizeBytes() == group.get(0).sizeBytes() && removed == 0 && !markersChanged) {
             return null;
         }
         Segment next =
@@ -160,7 +183,7 @@ final class GroupRewrite implements AutoCloseable {
         return withoutKey;
     }
 
-    /** The end of the highest tombstone that went, 0 if none did. */
+    /** Returns the offset after the highest removed tombstone or marker, or 0 if none was removed. */
     long removedTombstonesEnd() {
         return removedTombstonesEnd;
     }

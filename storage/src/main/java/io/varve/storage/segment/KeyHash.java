@@ -56,12 +56,6 @@ final class KeyHash {
         low = h2 + h1;
     }
 
-    /** A number as a key. */
-    void of(long number) {
-        high = finish(number + C1);
-        low = finish(number ^ C2);
-    }
-
     private static long tail(ByteBuffer memory, int from, int end) {
         long k = 0;
         for (int i = end - 1; i >= from; i--) {

@@ -10,6 +10,7 @@ import io.varve.storage.CompactionRequest;
 import io.varve.storage.IoPool.Step;
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
+import io.varve.storage.TransactionOutcomes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * A pass: see {@link CompactionPass}.
  *
  * <pre>
- * PRODUCERS   the last batch of each producer, by headers of the whole log
+ * PRODUCERS   the last batches of each producer and the outcomes of transactions, from the headers and markers of the whole log
  * KEYS        the last offset of each key, by the records that were not compacted yet
  * REWRITE     one group of segments into a new file     +
  * SWAP        the new file takes their place            +-- for each group
@@ -41,6 +42,9 @@ final class LogCompaction implements CompactionPass {
     private static final Logger LOG = LoggerFactory.getLogger(LogCompaction.class);
     private static final int BYTES_PER_KEY = CompactionRequest.BYTES_PER_KEY;
 
+    /** A pass tracks one open or aborted transaction, in about 80 bytes, for this many bytes of its key map. */
+    private static final int MAP_BYTES_PER_TRANSACTION = 512;
+
     private enum Phase {
         PRODUCERS,
         KEYS,
@@ -54,7 +58,10 @@ final class LogCompaction implements CompactionPass {
     private final ColdReads reads;
     private final CompactionPlan plan;
     private final CompactionMark mark;
+    private final HeaderRun headers;
     private final ProducerEnds producers;
+    private final TransactionOutcomes outcomes;
+    private final MarkerExpiry markers;
     private final KeyMap latest;
     private final KeyHash hash = new KeyHash();
     private final int cuts;
@@ -84,7 +91,14 @@ final class LogCompaction implements CompactionPass {
         this.plan = plan;
         cuts = state.offsets.cuts();
         mark = state.compaction.mark();
-        producers = new ProducerEnds(state.segments().all(), request.highWatermark());
+        // A marker that a truncation or a power loss could remove decides nothing.
+        headers = new HeaderRun(
+                state.segments().all(), Math.min(request.highWatermark(), state.offsets.flushedEnd()), reads);
+        producers = new ProducerEnds(request.isKnownProducer());
+        outcomes = new TransactionOutcomes(
+                plan.dirtyFrom(), plan.dirtyUntil(), request.keyMapBytes() / MAP_BYTES_PER_TRANSACTION);
+        markers = new MarkerExpiry(
+                mark.compactedTo(), state.settings().compaction().deleteRetentionMillis());
         long most = (plan.dirtyUntil() - plan.dirtyFrom() + 2) * BYTES_PER_KEY; // a key per offset, and no more
         latest = new KeyMap(Math.min(request.keyMapBytes(), Math.max(CompactionRequest.KEY_MAP_BYTES_MIN, most)));
         endOffset = plan.dirtyUntil();
@@ -126,8 +140,12 @@ final class LogCompaction implements CompactionPass {
     }
 
     private void findProducers(long maxBytes) throws IOException {
-        bytesRead += producers.go(maxBytes, reads);
-        if (producers.isAtEnd()) {
+        bytesRead += headers.go(maxBytes, (batch, at) -> {
+            producers.note(batch, at);
+            outcomes.note(batch, at);
+        });
+        if (headers.isAtEnd()) {
+            endOffset = outcomes.decidedEndOffset(); // T19
             phase = Phase.KEYS;
         }
     }
@@ -148,9 +166,12 @@ final class LogCompaction implements CompactionPass {
         }
     }
 
-    /** False when the map is full: the pass reaches up to the first key that found no place. */
+    /** Returns false at the end of the pass, which moves to the first key that does not fit into the map. */
     private boolean noteKeys(ByteBuffer batch, int at) {
-        if (BatchHeader.isControl(batch, at)) {
+        if (BatchHeader.baseOffset(batch, at) >= endOffset || plan.dirtyFrom() == endOffset) {
+            return false;
+        }
+        if (BatchHeader.isControl(batch, at) || outcomes.isAborted(batch, at)) { // T19
             return true;
         }
         try {
@@ -185,7 +206,10 @@ final class LogCompaction implements CompactionPass {
             }
             long retention = state.settings().compaction().deleteRetentionMillis();
             current = new GroupRewrite(
-                    state, group, new GroupRewrite.Rules(latest, endOffset, producers, mark, nowMillis, retention));
+                    state,
+                    group,
+                    new GroupRewrite.Rules(
+                            latest, endOffset, producers, outcomes, markers, mark, nowMillis, retention));
             rewrite = current;
         }
         long before = current.sizeBytesAfter();
@@ -277,6 +301,7 @@ final class LogCompaction implements CompactionPass {
         if (!state.compaction.passed(cuts, pass, firstTombstone, retentionMillis)) {
             throw new LogException(Kind.OUT_OF_RANGE, "log " + state.id + " was truncated or reset during compaction");
         }
+        state.markersDueMillis = markers.dueMillis();
         phase = Phase.DONE;
         LOG.debug("log {}: compacted: {}", state.id, report());
         close();

@@ -24,6 +24,9 @@ final class LogState {
     /** Whether a pass is under way. */
     final AtomicBoolean compacting = new AtomicBoolean();
 
+    /** When a pass is due in order to remove markers. It is not stored: after a restart, they wait for a pass that has another reason. */
+    volatile long markersDueMillis = Long.MAX_VALUE;
+
     private volatile LogSettings settings;
     private volatile Segments segments = Segments.NONE;
     private volatile EpochChain chain = EpochChain.EMPTY;

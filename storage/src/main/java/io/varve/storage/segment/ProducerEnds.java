@@ -2,91 +2,51 @@
 package io.varve.storage.segment;
 
 import io.varve.record.BatchHeader;
-import io.varve.storage.file.StoreFile;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.LongPredicate;
 
 /**
- * The last batch of each producer in a log. It stays, at least empty: from it the producer's sequence is known when the state is rebuilt (P41). Of more
- * producers than the map takes, every batch stays.
+ * The last data batch and the last marker of each producer that the replica still knows. Compaction retains the marker and at least the batch's header,
+ * because a replay takes the producer's sequence and epochs from them (P41, T19). The replica's own producer state bounds the size.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 final class ProducerEnds {
-    private static final long MAP_BYTES = 1 << 20;
-    /** What a look at a header costs at most. */
-    private static final long HEADER_COST_BYTES = 8 * 1024;
+    private final LongPredicate isKnown;
+    private final Map<Long, Ends> byProducer = new HashMap<>();
 
-    private final List<Segment> segments;
-    private final long highWatermark;
-    private final KeyMap last = new KeyMap(MAP_BYTES);
-    private final KeyHash hash = new KeyHash();
-    private boolean full;
-    private int index;
-    private long position;
-    private long offset;
-
-    /**
-     * @param segments of the whole log, also the one that is written
-     * @param highWatermark what lies above may be cut off, and then the batch before is its producer's last
-     */
-    ProducerEnds(List<Segment> segments, long highWatermark) {
-        this.segments = segments;
-        this.highWatermark = highWatermark;
-        offset = segments.get(0).baseOffset();
+    /** Base offsets, or -1. */
+    private static final class Ends {
+        long dataOffset = -1;
+        long markerOffset = -1;
     }
 
-    boolean isAtEnd() {
-        return index == segments.size();
+    ProducerEnds(LongPredicate isKnown) {
+        this.isKnown = isKnown;
     }
 
-    /** Looks at headers until about {@code maxBytes} were read; returns how many were. */
-    long go(long maxBytes, ColdReads reads) throws IOException {
-        long read = 0;
-        while (read < maxBytes && !isAtEnd()) {
-            long budget = maxBytes - read;
-            Segment segment = segments.get(index);
-            read += reads.briefly(segment, (now, file) -> look(now, file, budget));
+    /** Takes the headers below the high watermark in offset order. A batch above it may be truncated, and its predecessor is then the last one. */
+    void note(ByteBuffer header, int at) {
+        long producerId = BatchHeader.producerId(header, at);
+        if (producerId < 0 || !isKnown.test(producerId)) {
+            return;
         }
-        return read;
-    }
-
-    private long look(Segment segment, StoreFile file, long maxBytes) throws IOException {
-        long size = segment.sizeBytes();
-        HeaderWalk walk = new HeaderWalk(file, position, size, offset);
-        long read = 0;
-        while (read < maxBytes && walk.next()) {
-            note(walk.header(), walk.at());
-            read += Math.min(HEADER_COST_BYTES, BatchHeader.sizeInBytes(walk.header(), walk.at()));
-            walk.step();
-        }
-        position = walk.position();
-        offset = walk.offset();
-        if (position >= size || walk.problem() != null) { // damage is for those to report who read the records
-            index++;
-            position = 0;
-            offset = isAtEnd() ? offset : segments.get(index).baseOffset();
-        }
-        return read;
-    }
-
-    private void note(ByteBuffer header, int at) {
-        long producer = BatchHeader.producerId(header, at);
-        if (producer >= 0 && BatchHeader.nextOffset(header, at) <= highWatermark) {
-            hash.of(producer);
-            full |= !last.put(hash, BatchHeader.baseOffset(header, at));
+        Ends ends = byProducer.computeIfAbsent(producerId, id -> new Ends());
+        if (BatchHeader.isControl(header, at)) {
+            ends.markerOffset = BatchHeader.baseOffset(header, at);
+        } else {
+            ends.dataOffset = BatchHeader.baseOffset(header, at);
         }
     }
 
-    /** Whether the batch's producer has none behind it, as far as that is known. */
+    /** Returns whether this is the last data batch, or the last marker, of a known producer. */
     boolean isLast(ByteBuffer batch, int at) {
-        long producer = BatchHeader.producerId(batch, at);
-        if (producer < 0) {
-            return false;
-        }
-        hash.of(producer);
-        long known = last.get(hash);
-        return known == KeyMap.ABSENT ? full : known <= BatchHeader.baseOffset(batch, at);
+        long producerId = BatchHeader.producerId(batch, at);
+        Ends ends = producerId < 0 ? null : byProducer.get(producerId);
+        return ends != null
+                && BatchHeader.baseOffset(batch, at)
+                        >= (BatchHeader.isControl(batch, at) ? ends.markerOffset : ends.dataOffset);
     }
 }

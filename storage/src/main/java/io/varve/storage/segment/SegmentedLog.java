@@ -328,9 +328,16 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
+    public boolean isCompactionDue(long nowMillis, long stableOffset) {
+        CompactionPlan.verifyTimes(state, reads);
+        return CompactionPlan.find(state, nowMillis, stableOffset).isPresent();
+    }
+
+    @Override
     public Optional<CompactionPass> compaction(CompactionRequest request) {
         CompactionPlan.verifyTimes(state, reads);
-        Optional<CompactionPlan> plan = CompactionPlan.find(state, request);
+        Optional<CompactionPlan> plan = CompactionPlan.find(
+                state, request.nowMillis(), Math.min(request.lastStableOffset(), request.highWatermark()));
         if (plan.isEmpty() || !state.compacting.compareAndSet(false, true)) {
             return Optional.empty();
         }

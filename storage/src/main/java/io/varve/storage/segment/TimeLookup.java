@@ -87,7 +87,8 @@ final class TimeLookup {
             ByteBuffer bytes = batch.nioBuffer();
             int epoch = walk.leaderEpoch();
             try {
-                BatchReader records = BatchReader.of(bytes, MAX_DECOMPRESSED_BYTES);
+                // As in Kafka, a marker can be the result. Otherwise the log's newest timestamp could have no offset.
+                BatchReader records = BatchReader.withControl(bytes, MAX_DECOMPRESSED_BYTES);
                 while (records.hasNext()) {
                     LogRecord record = records.next();
                     if (record.offset() >= end) {
