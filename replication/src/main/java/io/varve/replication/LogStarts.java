@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.varve.record.BatchHeader;
 import io.varve.replication.producer.ProducerStates;
+import io.varve.replication.producer.Transactions;
 import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.ProducerSnapshot;
@@ -38,6 +39,11 @@ public final class LogStarts {
         Optional<ProducerSnapshot> kept = log.producerSnapshot(offset);
         if (kept.isEmpty() || kept.get().endOffset() < offset) {
             ProducerStates states = ProducerReplay.upTo(log, partition, offset, nowMillis, checked);
+            Transactions transactions = states.transactions();
+            if (transactions != null) {
+                transactions.committedUpTo(offset);
+                transactions.aborted().abandonUpTo(offset);
+            }
             if (states.size() > 0) {
                 log.writeProducerSnapshot(offset, states.encode());
             }
@@ -63,8 +69,12 @@ public final class LogStarts {
         } finally {
             first.release();
         }
-        return new Point(
-                base,
-                ProducerReplay.upTo(log, partition, wanted, nowMillis, checked).encode(SHIPPED_BYTES_MAX));
+        ProducerStates states = ProducerReplay.upTo(log, partition, wanted, nowMillis, checked);
+        Transactions transactions = states.transactions();
+        if (transactions != null) { // T18: the new log gets the open transactions, and has no records of the others.
+            transactions.committedUpTo(wanted);
+            transactions.aborted().dropBelow(wanted);
+        }
+        return new Point(base, states.encode(SHIPPED_BYTES_MAX));
     }
 }

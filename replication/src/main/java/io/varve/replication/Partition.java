@@ -5,20 +5,24 @@ import io.varve.record.CoordinatorPosition;
 import io.varve.record.TransactionMarker;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.ProducerView;
+import io.varve.replication.producer.Transactions;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.replica.Replica;
+import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.TimestampOffset;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One partition on this node, for everybody outside of its loop: every method posts to the loop and returns at once.
@@ -115,13 +119,21 @@ public final class Partition {
      * They have no sequences, and the same acks, leader epoch and deadline.
      */
     public void appendAll(List<Append> appends) {
-        throw new UnsupportedOperationException();
+        if (!appends.isEmpty()) { // A coordinator has few writes in flight, so they need no bound here.
+            event(() -> replica.appendAll(appends, loop.nowNanos(), loop.nowMillis()));
+        }
     }
 
     /** Appends an abort marker for an operator (T14). It is rejected with INVALID_TXN_STATE or INVALID_PRODUCER_EPOCH unless that transaction is open. */
     public void abortOpenTransaction(
             long producerId, short producerEpoch, long deadlineNanos, AppendCompletion completion) {
-        throw new UnsupportedOperationException();
+        event(() -> {
+            int coordinatorEpoch = replica.producers()
+                    .map(states -> states.coordinatorEpoch(producerId))
+                    .orElse(-1);
+            TransactionMarker marker = new TransactionMarker(producerId, producerEpoch, false, coordinatorEpoch);
+            stageMarker(marker, null, Append.ANY_EPOCH, deadlineNanos, completion);
+        });
     }
 
     /**
@@ -135,7 +147,24 @@ public final class Partition {
             int leaderEpoch,
             long deadlineNanos,
             AppendCompletion completion) {
-        throw new UnsupportedOperationException();
+        event(() -> stageMarker(marker, position, leaderEpoch, deadlineNanos, completion));
+    }
+
+    private void stageMarker(
+            TransactionMarker marker,
+            @Nullable CoordinatorPosition position,
+            int leaderEpoch,
+            long deadlineNanos,
+            AppendCompletion completion) {
+        ByteBuffer batch = marker.encode(loop.nowMillis());
+        Chunk chunk = Chunk.of(runtime.allocator()
+                .directBuffer(batch.remaining(), batch.remaining())
+                .writeBytes(batch));
+        replica.appendMarker(
+                new Append(chunk, AckLevel.ALL, leaderEpoch, deadlineNanos, completion),
+                position,
+                loop.nowNanos(),
+                loop.nowMillis());
     }
 
     /**
@@ -184,7 +213,7 @@ public final class Partition {
 
     /** The high watermark, or for a committed reader the last stable offset (T16). */
     public CompletableFuture<OffsetAnswer> end(ReadIsolation isolation) {
-        return ask(shell.readers()::latestOffset);
+        return ask(() -> shell.readers().latestOffset(isolation));
     }
 
     /** The first committed record with this timestamp or a later one; the end, without a timestamp, when there is none. */
@@ -276,26 +305,36 @@ public final class Partition {
 
     /** The last stable offset as the loop last published it (T15). */
     public long lastStableOffset() {
-        return highWatermark();
+        return shell.publishedLastStableOffset();
     }
 
     /** When the oldest transaction without a committed marker began, in milliseconds since 1970, as the loop last published it; -1 if there is none. */
     public long oldestTransactionMillis() {
-        return -1;
+        return shell.publishedOldestTransactionMillis();
     }
 
     /** The transactions that hold back the last stable offset; none while the producer state is unknown. Asks its loop. */
     public CompletableFuture<OpenTransactions> openTransactions() {
-        return CompletableFuture.completedFuture(new OpenTransactions(List.of(), highWatermark(), highWatermark()));
+        return ask(() -> {
+            Transactions transactions = replica.transactions();
+            long highWatermark = replica.highWatermark();
+            return new OpenTransactions(
+                    transactions == null ? List.of() : transactions.undecided(highWatermark),
+                    replica.lastStableOffset(),
+                    highWatermark);
+        });
     }
 
     /** What a compaction pass may rely on, on a leader or a follower (T19). It is empty while the replica cannot tell. Asks its loop. */
     public CompletableFuture<Optional<StableLog>> stableLog() {
-        return CompletableFuture.completedFuture(Optional.of(new StableLog(highWatermark(), (from, to) -> List.of())));
+        return ask(() ->
+                replica.producers().map(states -> new StableLog(replica.lastStableOffset(), states.producerIds())));
     }
 
     /** Reports that compaction has removed all aborted records below {@code offset}, so that their ranges can be dropped (T18). */
-    public void abortedRecordsRemoved(long offset) {}
+    public void abortedRecordsRemoved(long offset) {
+        loop.post(() -> shell.readers().aborted().recordsRemoved(offset));
+    }
 
     public PartitionStatus status() {
         ReplicaShell.Published seen = shell.published();
@@ -351,8 +390,8 @@ public final class Partition {
         });
     }
 
-    private CompletableFuture<OffsetAnswer> ask(Supplier<OffsetAnswer> question) {
-        CompletableFuture<OffsetAnswer> answer = new CompletableFuture<>();
+    private <T> CompletableFuture<T> ask(Supplier<T> question) {
+        CompletableFuture<T> answer = new CompletableFuture<>();
         loop.post(() -> answer.complete(question.get()));
         return answer;
     }

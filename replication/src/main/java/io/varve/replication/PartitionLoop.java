@@ -59,6 +59,11 @@ public final class PartitionLoop implements AutoCloseable {
         loop.post(event);
     }
 
+    /** Confined to the partition loop. */
+    void schedule(long delayNanos, Runnable event) {
+        loop.schedule(delayNanos, event);
+    }
+
     void assertInLoop() {
         loop.assertCurrent();
     }

@@ -5,6 +5,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.Unpooled;
 import io.varve.record.BatchHeader;
+import io.varve.replication.producer.AbortedRanges;
+import io.varve.storage.AbortedRange;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogException;
@@ -114,8 +116,7 @@ public final class PartitionReader {
             OffsetAnswer.Refused refused = source.whyNotReadable(request.leaderEpoch());
             // Committed records are safe to serve from a deposed leader (I11). A reader that needs more must look for a
             // newer leader.
-            if (refused == null
-                    && (position >= source.highWatermark() || request.lastReadEpoch() > source.leaderEpoch())) {
+            if (refused == null && (position >= visibleEnd() || request.lastReadEpoch() > source.leaderEpoch())) {
                 refused = source.whyEndUnknown();
             }
             if (refused == null && isTruncated()) {
@@ -128,7 +129,7 @@ public final class PartitionReader {
                 end(refused.reason(), refused.message());
                 return;
             }
-            if (paused || position >= source.highWatermark()) { // P17, P18: wait, also in (hw, leo]
+            if (paused || position >= visibleEnd()) { // P17, P18: wait, also in (hw, leo]
                 announce();
                 return;
             }
@@ -143,6 +144,12 @@ public final class PartitionReader {
             }
             starved = false;
         }
+    }
+
+    private long visibleEnd() {
+        return request.isolation() == ReadIsolation.COMMITTED
+                ? source.lastStableOffset()
+                : source.highWatermark(); // T16
     }
 
     /**
@@ -204,15 +211,22 @@ public final class PartitionReader {
     private void announce() {
         if (!announced) {
             announced = true;
-            listener.onDelivery(delivery(Unpooled.EMPTY_BUFFER, 0));
+            listener.onDelivery(delivery(Unpooled.EMPTY_BUFFER, List.of(), 0));
         }
     }
 
     private void deliverUpTo(int wantedBytes) {
-        long highWatermark = source.highWatermark();
-        Chunk first = source.tail().find(position);
-        if (first == null || first.endOffset() > highWatermark) {
-            readCold(wantedBytes, highWatermark);
+        long visibleEnd = visibleEnd();
+        AbortedRanges.View ranges = request.isolation() == ReadIsolation.COMMITTED
+                ? source.aborted().view()
+                : null;
+        // The tail can still have aborted batches that compaction removed from the files, and whose ranges were
+        // dropped.
+        Chunk first = ranges == null || ranges.isInMemoryFrom(position)
+                ? source.tail().find(position)
+                : null;
+        if (first == null || first.endOffset() > visibleEnd) {
+            readCold(wantedBytes, visibleEnd, ranges);
             return;
         }
         int maxBytes = listener.permit(wantedBytes);
@@ -224,7 +238,7 @@ public final class PartitionReader {
         int bytes = 0;
         for (Chunk chunk = first;
                 chunk != null
-                        && chunk.endOffset() <= highWatermark
+                        && chunk.endOffset() <= visibleEnd
                         && gathered.size() < CHUNKS_MAX
                         && (gathered.isEmpty() || bytes + chunk.sizeBytes() <= maxBytes);
                 chunk = source.tail().find(end)) {
@@ -234,8 +248,10 @@ public final class PartitionReader {
         }
         ByteBuf batches = share();
         listener.onRead(batches.capacity());
+        List<AbortedRange> aborted =
+                ranges == null ? List.of() : AbortedIndex.amongRecent(batches, position, end, ranges);
         position = end;
-        deliver(batches, 0);
+        deliver(batches, aborted, 0);
     }
 
     /** One buffer over the chunks' own memory. */
@@ -254,59 +270,66 @@ public final class PartitionReader {
         }
     }
 
-    private void deliver(ByteBuf batches, long readNanos) {
+    private void deliver(ByteBuf batches, List<AbortedRange> aborted, long readNanos) {
         announced = true;
         deliveredBytes += batches.readableBytes();
-        listener.onDelivery(delivery(batches, readNanos));
+        listener.onDelivery(delivery(batches, aborted, readNanos));
     }
 
-    private Delivery delivery(ByteBuf batches, long readNanos) {
+    private Delivery delivery(ByteBuf batches, List<AbortedRange> aborted, long readNanos) {
         return new Delivery(
                 batches,
                 position,
                 source.highWatermark(),
                 source.log().logStartOffset(),
                 source.leaderEpoch(),
-                readNanos);
+                readNanos,
+                source.lastStableOffset(),
+                aborted);
     }
 
-    private void readCold(int wantedBytes, long highWatermark) {
+    private void readCold(int wantedBytes, long visibleEnd, AbortedRanges.@Nullable View ranges) {
         reading = true;
         paused = true; // Set in advance, so that a resume that overtakes the refusal is not lost.
         readBegan = System.nanoTime();
         long from = position;
         source.runtime().coldReads().execute(() -> {
             ByteBuf batches = null;
+            List<AbortedRange> aborted = List.of();
             Throwable failure = null;
             try {
                 int maxBytes = closed ? 0 : listener.permit(wantedBytes);
                 if (maxBytes > 0) {
                     batches = source.log()
-                            .read(
-                                    from,
-                                    maxBytes,
-                                    highWatermark,
-                                    source.runtime().allocator());
+                            .read(from, maxBytes, visibleEnd, source.runtime().allocator());
+                    if (ranges != null) {
+                        aborted = source.aborted().among(batches, from, endOffsetOf(batches), ranges);
+                    }
                     listener.onRead(batches.capacity());
                 }
             } catch (Throwable t) {
                 failure = t;
+                if (batches != null) {
+                    batches.release();
+                    batches = null;
+                }
             }
             ByteBuf read = batches;
+            List<AbortedRange> found = aborted;
             Throwable cause = failure;
-            source.loop().post(() -> finishColdGuarded(read, cause));
+            source.loop().post(() -> finishColdGuarded(read, found, cause));
         });
     }
 
-    private void finishColdGuarded(@Nullable ByteBuf batches, @Nullable Throwable failure) {
+    private void finishColdGuarded(@Nullable ByteBuf batches, List<AbortedRange> aborted, @Nullable Throwable failure) {
         try {
-            finishCold(batches, failure);
+            finishCold(batches, aborted, failure);
         } catch (Throwable t) {
             source.failed(t);
         }
     }
 
-    private void finishCold(@Nullable ByteBuf batches, @Nullable Throwable failure) {
+    private void finishCold(@Nullable ByteBuf batches, List<AbortedRange> aborted, @Nullable Throwable failure) {
         reading = false;
         if (closed || ended || batches == null) {
             if (batches != null) {
@@ -326,7 +349,7 @@ public final class PartitionReader {
         }
         position = end;
         paused = false;
-        deliver(batches, System.nanoTime() - readBegan);
+        deliver(batches, aborted, System.nanoTime() - readBegan);
         pump();
     }
 

@@ -81,6 +81,27 @@ final class ProducerSnapshotter {
         return newest;
     }
 
+    /** Work on the files beside the log. */
+    interface FileWork<T> {
+        T run() throws LogException;
+    }
+
+    /** Flushes the log and then runs {@code work} on the pool, after what is being written and before the log is cut. */
+    <T> CompletableFuture<T> afterFlush(FileWork<T> work) {
+        CompletableFuture<T> done = newest.thenCompose(none -> log.flush())
+                .thenApplyAsync(
+                        none -> {
+                            try {
+                                return work.run();
+                            } catch (LogException e) {
+                                throw new CompletionException(e);
+                            }
+                        },
+                        io);
+        newest = done.handle((result, failure) -> null);
+        return done;
+    }
+
     /** What is kept before the log's start moves, and to where. */
     interface Preparation {
         long prepare() throws LogException;

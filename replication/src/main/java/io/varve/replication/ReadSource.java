@@ -28,6 +28,11 @@ interface ReadSource {
     /** Up to where readers may read (P18). */
     long highWatermark();
 
+    /** Up to where committed readers may read (T15). */
+    long lastStableOffset();
+
+    AbortedIndex aborted();
+
     /** What a reader is told that met damage, which is never sent (P34): to look for another leader, if there is to be one. */
     RejectReason damagedReason();
 

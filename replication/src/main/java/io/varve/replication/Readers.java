@@ -23,6 +23,7 @@ final class Readers implements ReadSource {
     private final PartitionLog log;
     private final LogTail tail;
     private final PartitionRuntime runtime;
+    private final AbortedIndex aborted;
     private final Consumer<Throwable> onFailure;
     private Set<PartitionReader> readers = Collections.emptySet(); // of thousands of partitions few have any
     private int servedEpoch; // 0 while the replica does not lead
@@ -33,12 +34,14 @@ final class Readers implements ReadSource {
             PartitionLog log,
             LogTail tail,
             PartitionRuntime runtime,
+            AbortedIndex aborted,
             Consumer<Throwable> onFailure) {
         this.partition = partition;
         this.replica = replica;
         this.log = log;
         this.tail = tail;
         this.runtime = runtime;
+        this.aborted = aborted;
         this.onFailure = onFailure;
     }
 
@@ -93,7 +96,7 @@ final class Readers implements ReadSource {
         return refused != null ? refused : found(log.logStartOffset());
     }
 
-    OffsetAnswer latestOffset() {
+    OffsetAnswer latestOffset(ReadIsolation isolation) {
         OffsetAnswer.Refused refused = whyEndUnknown();
         if (refused != null) {
             return refused;
@@ -104,7 +107,7 @@ final class Readers implements ReadSource {
                     RejectReason.LEADER_NOT_AVAILABLE,
                     "partition " + name() + ": the new leader has not established its high watermark yet");
         }
-        return found(highWatermark());
+        return found(isolation == ReadIsolation.COMMITTED ? lastStableOffset() : highWatermark());
     }
 
     private OffsetAnswer.Found found(long offset) {
@@ -184,6 +187,16 @@ final class Readers implements ReadSource {
     public long highWatermark() {
         Leader leader = replica.leader();
         return leader == null ? replica.highWatermark() : leader.visibleEndOffset();
+    }
+
+    @Override
+    public long lastStableOffset() {
+        return replica.lastStableOffset();
+    }
+
+    @Override
+    public AbortedIndex aborted() {
+        return aborted;
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.varve.replication.port.CatchUps;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.port.Resignation;
+import io.varve.replication.producer.Transactions;
 import io.varve.replication.protocol.InSyncProposal;
 import io.varve.replication.protocol.NackCode;
 import io.varve.replication.protocol.NodeRegistry;
@@ -40,6 +41,7 @@ final class ReplicaShell extends LoopMember {
     private final LogUpkeep upkeep;
     private final int nodeId;
     private final Readers readers;
+    private final AbortedIndex aborted;
     private final ReplicaFailures failures;
     private @Nullable CompletableFuture<Void> starting; // waits until the replica leads
     private int ledEpoch; // that others were told; 0 for none
@@ -47,6 +49,8 @@ final class ReplicaShell extends LoopMember {
     private volatile Published published = new Published(Role.IDLE, "", 0, -1);
     private volatile long highWatermark;
     private volatile long logEndOffset;
+    private volatile long lastStableOffset;
+    private volatile long oldestTransactionMillis = -1;
 
     ReplicaShell(
             Partition partition,
@@ -73,7 +77,9 @@ final class ReplicaShell extends LoopMember {
                 new Port(),
                 runtime.probe().leaderSettings());
         this.upkeep = new LogUpkeep(replica, log, loop, snapshots, this::touched);
-        this.readers = new Readers(partition, replica, log, tail, runtime, this::failed);
+        this.aborted = new AbortedIndex(partition.name(), log, replica, loop, snapshots);
+        this.readers = new Readers(partition, replica, log, tail, runtime, aborted, this::failed);
+        this.lastStableOffset = replica.lastStableOffset();
         this.highWatermark = replica.highWatermark();
         this.logEndOffset = log.stagedEndOffset();
     }
@@ -263,6 +269,7 @@ final class ReplicaShell extends LoopMember {
         if (replica.wantsTicks()) {
             loop.wantsTicks(this);
         }
+        aborted.endOfTurn();
         readers.pump();
         runtime.probe().turnEnded(partition);
     }
@@ -289,6 +296,15 @@ final class ReplicaShell extends LoopMember {
         logEndOffset = log.stagedEndOffset();
         if (highWatermark != replica.highWatermark()) {
             highWatermark = replica.highWatermark();
+        }
+        long stable = replica.lastStableOffset();
+        if (lastStableOffset != stable) {
+            lastStableOffset = stable;
+        }
+        Transactions transactions = replica.transactions();
+        long oldest = transactions == null ? -1 : transactions.oldestStartMillis(replica.highWatermark());
+        if (oldestTransactionMillis != oldest) {
+            oldestTransactionMillis = oldest;
         }
         Published before = published;
         Role state = replica.role();
@@ -353,6 +369,14 @@ final class ReplicaShell extends LoopMember {
         }
 
         @Override
+        public void post(Runnable task) {
+            loop.post(() -> {
+                task.run();
+                touched();
+            });
+        }
+
+        @Override
         public void resign(Resignation resignation) {
             failures.resigned(resignation);
         }
@@ -378,6 +402,14 @@ final class ReplicaShell extends LoopMember {
 
     long publishedHighWatermark() {
         return highWatermark;
+    }
+
+    long publishedLastStableOffset() {
+        return lastStableOffset;
+    }
+
+    long publishedOldestTransactionMillis() {
+        return oldestTransactionMillis;
     }
 
     long publishedLogEndOffset() {

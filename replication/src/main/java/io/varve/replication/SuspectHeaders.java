@@ -16,7 +16,7 @@ import java.util.stream.LongStream;
  * a neighbour need be read whole (P34). <i>Confined to one thread.</i>
  */
 final class SuspectHeaders {
-    private record Last(long offset, short epoch, long nextSequence) {}
+    private record Last(long offset, short epoch, long nextSequence, boolean transactional) {}
 
     private final Map<Long, Last> producers = new HashMap<>();
     private final LongStream.Builder doubted = LongStream.builder();
@@ -32,18 +32,40 @@ final class SuspectHeaders {
         lastOffset = BatchHeader.baseOffset(headers, at);
         nextOffset = BatchHeader.nextOffset(headers, at);
         long producer = BatchHeader.producerId(headers, at);
-        if (producer != BatchHeader.NO_PRODUCER_ID) {
-            short epoch = BatchHeader.producerEpoch(headers, at);
-            int sequence = BatchHeader.baseSequence(headers, at);
-            Last before = producers.put(producer, new Last(lastOffset, epoch, sequence + nextOffset - lastOffset));
-            if (before == null) {
-                doubted.add(lastOffset);
-            } else if (before.epoch() != epoch
-                    || before.nextSequence() != sequence
-                    || BatchHeader.isControl(headers, at)) {
-                doubted.add(before.offset()).add(lastOffset);
-            }
+        if (producer == BatchHeader.NO_PRODUCER_ID) {
+            return;
         }
+        short epoch = BatchHeader.producerEpoch(headers, at);
+        if (BatchHeader.isControl(headers, at)) {
+            seeMarker(producer, epoch);
+            return;
+        }
+        int sequence = BatchHeader.baseSequence(headers, at);
+        boolean transactional = BatchHeader.isTransactional(headers, at);
+        long nextSequence =
+                transactional && sequence == BatchHeader.NO_SEQUENCE ? sequence : sequence + nextOffset - lastOffset;
+        Last before = producers.put(producer, new Last(lastOffset, epoch, nextSequence, transactional));
+        if (before == null) {
+            doubted.add(lastOffset);
+        } else if (before.epoch() != epoch
+                || before.nextSequence() != sequence
+                || before.transactional() != transactional) {
+            doubted.add(before.offset()).add(lastOffset);
+        }
+    }
+
+    /** A marker was read whole and checked. It confirms the batch before it if it has that batch's epoch or the next one. */
+    private void seeMarker(long producer, short epoch) {
+        Last before = producers.get(producer);
+        if (before != null && before.transactional() && before.epoch() == epoch) {
+            return; // The sequences go on.
+        }
+        if (before != null && (!before.transactional() || before.epoch() + 1 != epoch)) {
+            doubted.add(before.offset());
+        }
+        long nextSequence =
+                before != null && before.nextSequence() == BatchHeader.NO_SEQUENCE ? BatchHeader.NO_SEQUENCE : 0;
+        producers.put(producer, new Last(lastOffset, epoch, nextSequence, true));
     }
 
     /** Once, after a replay up to this offset. Throws DAMAGED. */

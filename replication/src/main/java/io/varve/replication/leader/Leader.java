@@ -2,23 +2,28 @@
 package io.varve.replication.leader;
 
 import io.varve.record.BatchHeader;
+import io.varve.record.CoordinatorPosition;
+import io.varve.record.TransactionMarker;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
+import io.varve.replication.CoordinatorCheck;
 import io.varve.replication.InvariantException;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.StartMoved;
-import io.varve.replication.TimestampBounds;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.SequenceVerdict;
+import io.varve.replication.producer.Transaction;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.storage.Chunk;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Leads one partition for one leader epoch: gives every append its place, has it copied, and answers it once it is as safe as its acks ask for. Its methods are
@@ -41,6 +46,11 @@ public final class Leader {
     private long highWatermark;
     private boolean isolated;
     private boolean isOnlyReplica;
+    private final AppendChecks checks;
+    private @Nullable HeldAppends held; // Most partitions never see a transaction.
+    // The coordinator's answer carries no time, so a held batch is appended at the time of the last event that did.
+    private long latestNanos;
+    private long latestMillis;
 
     /**
      * Begins an epoch; {@link #onMetadata} with the same follows.
@@ -71,6 +81,7 @@ public final class Leader {
         this.trims = new Trims(epoch, followers);
         this.inSync = new IsrChanges(epoch, followers, trims, settings.durability(), now, nowNanos);
         this.isolated = parts.peers().links().isIsolated();
+        this.checks = new AppendChecks(epoch, uncommitted);
     }
 
     /** The topic's settings changed; durability and node never do. */
@@ -153,107 +164,135 @@ public final class Leader {
 
     /** Takes an append, and with it the append's reference of its chunk. */
     public void append(Append append, long nowNanos, long nowMillis) {
-        if (!isAllowed(append, nowNanos)) {
+        latestNanos = nowNanos;
+        latestMillis = nowMillis;
+        judge(append, null);
+    }
+
+    /** Takes the batches of one write of a coordinator, and stages all or none (T21). They have no sequences, and equal acks, epochs and deadlines. */
+    public void appendAll(List<Append> appends, long nowNanos, long nowMillis) {
+        AppendResult.Rejected refusal = refusal(appends.get(0), nowNanos);
+        for (Append append : appends) {
+            if (refusal != null) {
+                append.reject(refusal);
+            } else {
+                assignAndStage(append, nowMillis);
+            }
+        }
+    }
+
+    /**
+     * Takes a marker, to which backpressure does not apply (T13).
+     *
+     * @param decision the position of the coordinator's decision (T12), or null if an operator aborts an open transaction (T14)
+     */
+    public void appendMarker(Append append, @Nullable CoordinatorPosition decision, long nowNanos, long nowMillis) {
+        AppendResult.Rejected refusal = checks.refusal(append, isolated, nowNanos);
+        if (refusal != null) {
+            append.reject(refusal);
             return;
         }
+        TransactionMarker marker =
+                Objects.requireNonNull(TransactionMarker.decode(append.chunk().nioBuffer(), 0));
+        SequenceVerdict.Refused fenced = decision == null
+                ? MarkerFences.notOpen(producers, marker)
+                : MarkerFences.obsolete(producers, marker, decision);
+        if (fenced != null) {
+            append.reject(fenced.reason(), says(fenced.message()));
+        } else {
+            assignAndStage(append, nowMillis);
+        }
+    }
+
+    private AppendResult.@Nullable Rejected refusal(Append append, long nowNanos) {
+        AppendResult.Rejected refusal = checks.refusal(append, isolated, nowNanos);
+        return refusal != null ? refusal : checks.backpressure(append, settings);
+    }
+
+    /** Takes a batch that has arrived or was held; see {@link HeldAppends.Release}. */
+    private AppendResult.@Nullable Rejected judge(Append append, @Nullable CoordinatorPosition admission) {
+        AppendResult.Rejected refusal = refusal(append, latestNanos);
+        if (refusal != null) {
+            append.reject(refusal);
+            return refusal;
+        }
         Chunk chunk = append.chunk();
-        boolean resumes = append.resumesSequence() && !producers.knows(chunk.producerId()); // P40
-        SequenceVerdict verdict = resumes
-                ? SequenceVerdict.NEXT
-                : producers.check(chunk.producerId(), chunk.producerEpoch(), chunk.baseSequence(), chunk.recordCount());
-        if (verdict instanceof SequenceVerdict.Next) { // one that was taken before is not judged again
-            long bad = badTimestamp(chunk, nowMillis);
-            String problem = settings.timestamps().problem(bad, nowMillis);
-            if (problem == null) {
-                assignAndStage(append, nowMillis);
-            } else {
-                append.reject(new AppendResult.Rejected(RejectReason.INVALID_TIMESTAMP, says(problem), bad));
-            }
-        } else if (verdict instanceof SequenceVerdict.Duplicate duplicate) {
+        SequenceVerdict verdict = sequenceOf(append);
+        if (verdict instanceof SequenceVerdict.Duplicate duplicate) { // one that was taken before is not judged again
             acknowledgeAgain(append, duplicate);
-        } else if (verdict instanceof SequenceVerdict.Refused refused) {
-            append.reject(refused.reason(), says(refused.message()));
         } else if (verdict instanceof SequenceVerdict.Forgotten forgotten) {
             chunk.release();
             append.completion()
                     .onResult(new AppendResult.Indeterminate(
                             RejectReason.DUPLICATE_SEQUENCE_NUMBER, says(forgotten.message())));
+        } else if (admission == null && append.coordinatorCheck() != null && held().takeIfBehind(append)) { // T10
+            return null;
+        } else if (verdict instanceof SequenceVerdict.Refused refused) {
+            append.reject(refused.reason(), says(refused.message()));
+        } else {
+            return appendNext(append, admission);
         }
+        return null;
     }
 
-    private boolean isAllowed(Append append, long nowNanos) {
-        int wanted = append.leaderEpoch();
-        if (wanted != Append.ANY_EPOCH && wanted < epoch.leaderEpoch) {
-            return refuse(
-                    append,
-                    RejectReason.FENCED_LEADER_EPOCH,
-                    "leader epoch " + wanted + " is stale; the current one is " + epoch.leaderEpoch);
-        }
-        if (wanted != Append.ANY_EPOCH && wanted > epoch.leaderEpoch) { // P2: never adopted from a peer
-            return refuse(
-                    append,
-                    RejectReason.UNKNOWN_LEADER_EPOCH,
-                    "leader epoch " + wanted + " is not known on this node yet; the current one is "
-                            + epoch.leaderEpoch);
-        }
-        if (append.deadlineNanos() - nowNanos <= 0) {
-            return refuse(
-                    append, RejectReason.REQUEST_TIMED_OUT, "the request timed out before the batch was appended");
-        }
-        if (append.acks() != AckLevel.ALL && append.chunk().producerId() >= 0) { // its duplicates could not be told
-            return refuse(
-                    append,
-                    RejectReason.INVALID_REQUIRED_ACKS,
-                    "an idempotent producer needs acks=all, not " + append.acks());
-        }
-        if (append.acks() != AckLevel.ALL && isolated) { // another leader may be elected any moment
-            return refuse(
-                    append, RejectReason.NOT_LEADER_OR_FOLLOWER, "this node has lost contact with the controller");
-        }
-        if (append.acks() == AckLevel.ALL && !acks.hasEnoughReplicas()) { // P26
-            return refuse(
-                    append,
-                    RejectReason.NOT_ENOUGH_REPLICAS,
-                    "the number of in-sync replicas is " + acks.isrSize() + ", but min.insync.replicas requires "
-                            + acks.minIsr());
-        }
-        if (log.stagedBytes() >= settings.stagedBytesMax()) {
-            return refuse(
-                    append,
-                    RejectReason.THROTTLING_QUOTA_EXCEEDED,
-                    log.stagedBytes() + " bytes are waiting to be written to disk, and the limit is "
-                            + settings.stagedBytesMax());
-        }
-        long uncommittedMax = epoch.bounds.uncommittedBytesMax();
-        if (append.acks() == AckLevel.ALL && uncommitted.bytes() >= uncommittedMax) {
-            return refuse(
-                    append,
-                    RejectReason.THROTTLING_QUOTA_EXCEEDED,
-                    uncommitted.bytes() + " bytes are waiting to be replicated, and the limit is " + uncommittedMax);
-        }
-        return true;
+    private SequenceVerdict sequenceOf(Append append) {
+        Chunk chunk = append.chunk();
+        boolean isCoordinators = chunk.isTransactional() && chunk.baseSequence() == BatchHeader.NO_SEQUENCE; // T21
+        boolean resumes =
+                append.resumesSequence() && !producers.knows(chunk.producerId(), chunk.producerEpoch()); // P40
+        return isCoordinators || resumes
+                ? SequenceVerdict.NEXT
+                : producers.check(chunk.producerId(), chunk.producerEpoch(), chunk.baseSequence(), chunk.recordCount());
     }
 
-    private boolean refuse(Append append, RejectReason reason, String why) {
-        append.reject(reason, says(why));
-        return false;
+    /** Takes a batch that is the next of its producer. */
+    private AppendResult.@Nullable Rejected appendNext(Append append, @Nullable CoordinatorPosition admission) {
+        Chunk chunk = append.chunk();
+        long producerId = chunk.producerId();
+        CoordinatorCheck check = append.coordinatorCheck();
+        Transaction open = producerId < 0 ? null : producers.openTransaction(producerId);
+        boolean continues = open != null && open.producerEpoch() == chunk.producerEpoch();
+        AppendResult.Rejected refusal = checks.badTimestamp(chunk, settings, latestMillis);
+        if (refusal == null && open != null && !chunk.isTransactional()) { // T4
+            refusal = epoch.rejection(
+                    RejectReason.INVALID_TXN_STATE,
+                    "producer " + producerId + " has an open transaction from offset " + open.firstOffset()
+                            + ", so its batches must be transactional");
+        } else if (refusal == null
+                && open != null
+                && admission != null
+                && !continues) { // The two would share an outcome (I31).
+            refusal = epoch.rejection(
+                    RejectReason.CONCURRENT_TRANSACTIONS,
+                    "producer " + producerId + " still has an open transaction of epoch " + open.producerEpoch()
+                            + " from offset " + open.firstOffset());
+        }
+        if (refusal != null) {
+            append.reject(refusal);
+        } else if (check != null && admission == null && !continues) { // T10
+            held().hold(append, check);
+        } else if (append.expectedEndOffset() != Append.ANY_OFFSET
+                && append.expectedEndOffset() != log.stagedEndOffset()) { // T25
+            checks.refuseConditional(append, unanswered, mayBeDeposed());
+        } else {
+            assignAndStage(append, latestMillis);
+            Transaction opened = admission == null ? null : producers.openTransaction(producerId);
+            if (opened != null && admission != null) {
+                opened.admittedAt(admission); // T11
+            }
+        }
+        return refusal;
+    }
+
+    private HeldAppends held() {
+        if (held == null) {
+            held = new HeldAppends(epoch, producers, this::judge);
+        }
+        return held;
     }
 
     private String says(String what) {
-        return "partition " + epoch.name + ": " + what;
-    }
-
-    /** The batch's newest timestamp, or its first, if the topic does not take it; else none. */
-    private long badTimestamp(Chunk chunk, long nowMillis) {
-        if (settings.logAppendTime() || settings.timestamps() == TimestampBounds.NONE) {
-            return AppendResult.NO_TIME;
-        }
-        long newest = chunk.maxTimestamp();
-        if (settings.timestamps().problem(newest, nowMillis) != null) {
-            return newest;
-        }
-        long first = BatchHeader.baseTimestamp(chunk.nioBuffer(), 0);
-        return settings.timestamps().problem(first, nowMillis) == null ? AppendResult.NO_TIME : first;
+        return epoch.says(what);
     }
 
     private void assignAndStage(Append append, long nowMillis) {
@@ -271,17 +310,35 @@ public final class Leader {
         int baseSequence = chunk.baseSequence();
         int recordCount = chunk.recordCount();
         int sizeBytes = chunk.sizeBytes();
-        if (!log.stage(chunk)) { // it failed, and logFailed() with the certain ends is on its way
+        boolean isTransactional = chunk.isTransactional();
+        // It failed, and logFailed() with the certain ends is on its way.
+        if (!(isTransactional ? stageTransactional(chunk, nowMillis) : log.stage(chunk))) {
             append.completion()
                     .onResult(new AppendResult.Rejected(
                             RejectReason.KAFKA_STORAGE_ERROR, says("the log does not accept appends")));
             return;
         }
         uncommitted.sent(endOffset, sizeBytes);
-        producers.append(producerId, producerEpoch, baseSequence, recordCount, baseOffset, nowMillis);
+        if (!isTransactional) {
+            producers.append(producerId, producerEpoch, baseSequence, recordCount, baseOffset, nowMillis);
+        }
         unanswered
                 .until(append.acks())
                 .add(baseOffset, endOffset, appendTimeMillis, append.deadlineNanos(), append.completion());
+    }
+
+    /** Changes the producer state by the same code as a replay (I36), which reads the bytes that the log may already have released. */
+    private boolean stageTransactional(Chunk chunk, long nowMillis) {
+        chunk.retain();
+        try {
+            boolean staged = log.stage(chunk);
+            if (staged) {
+                producers.replay(chunk.nioBuffer(), 0, nowMillis);
+            }
+            return staged;
+        } finally {
+            chunk.release();
+        }
     }
 
     /** P39: only once its original is committed in this epoch; until then it waits with it. */
@@ -350,6 +407,10 @@ public final class Leader {
     /** Time passed: appends whose deadline has come are answered INDETERMINATE. What else is due, {@link #endOfTurn} does. */
     public void tick(long nowNanos) {
         unanswered.expire(nowNanos);
+        latestNanos = nowNanos;
+        if (held != null) {
+            held.expire(nowNanos);
+        }
     }
 
     /** Called once after the events of a turn, a tick among them: sends what they gave reason to. */
@@ -371,6 +432,9 @@ public final class Leader {
 
     /** Leads no longer, for good. What waits is INDETERMINATE. */
     public void stop(RejectReason reason, String detail) {
+        if (held != null) {
+            held.rejectAll(reason, detail);
+        }
         followers.stop();
         trims.failAll(reason, detail);
         unanswered.failAll(reason, detail + "; the batch may or may not survive"); // P5
@@ -425,6 +489,10 @@ public final class Leader {
 
     /** Whether time matters to it: something waits for an answer, or a follower is not where it should be. */
     public boolean isWaiting() {
-        return !unanswered.isEmpty() || trims.isWaiting() || inSync.isPending() || followers.needTime(inSync.isr());
+        return !unanswered.isEmpty()
+                || (held != null && !held.isEmpty())
+                || trims.isWaiting()
+                || inSync.isPending()
+                || followers.needTime(inSync.isr());
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.leader;
 
+import io.varve.replication.AppendResult;
+import io.varve.replication.RejectReason;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.protocol.NodeRegistry;
@@ -62,6 +64,19 @@ final class LedEpoch {
         if (newer.metadataIndex() >= members.metadataIndex()) {
             members = newer;
         }
+    }
+
+    String says(String what) {
+        return "partition " + name + ": " + what;
+    }
+
+    AppendResult.Rejected rejection(RejectReason reason, String why) {
+        return new AppendResult.Rejected(reason, says(why));
+    }
+
+    /** Runs an event of the replica on its loop. Any thread may call it. */
+    void post(Runnable event) {
+        port.post(() -> parts.events().accept(event));
     }
 
     /** The epoch of the record before {@code offset}, 0 if there is none (P11). */

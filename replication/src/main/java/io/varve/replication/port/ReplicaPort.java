@@ -63,6 +63,14 @@ public interface ReplicaPort {
      */
     void failed(InvariantException cause);
 
+    /**
+     * Runs a task on the replica's loop, followed by {@code Replica.endOfTurn}. Unlike the other methods, it is called on any thread. The default
+     * suits a replica that lives on its caller's only thread.
+     */
+    default void post(Runnable task) {
+        task.run();
+    }
+
     /** Reports that the role or the epoch in {@code Replica.status()} has changed. */
     void roleChanged(ReplicaStatus now);
 }

@@ -2,11 +2,12 @@
 package io.varve.replication.producer;
 
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One producer's recent past in one partition: its epoch and its last batches under it, oldest first.
  *
- * <p>Invariants: 1 ≤ count ≤ {@link #REMEMBERED}; each sequence range begins one after its predecessor's end (mod 2^31). *Confined to the partition
+ * <p>Invariants: count ≤ {@link #REMEMBERED}, and it is 0 only for a producer with transactions; each sequence range begins one after its predecessor's end (mod 2^31). *Confined to the partition
  * loop.*
  */
 final class ProducerState {
@@ -22,6 +23,21 @@ final class ProducerState {
     private int oldest;
     private int count;
     private long lastSeenMillis;
+
+    /** Null unless the producer has used transactions in this log. */
+    @Nullable
+    Transactional transactional;
+
+    /** What only a producer with transactions has (T17). */
+    static final class Transactional {
+        int coordinatorEpoch = -1;
+        long lastMarkerOffset = -1;
+        /** Whether a marker raised the epoch of a known producer, so that its next sequence is 0 although it has no batch. */
+        boolean restarted;
+
+        @Nullable
+        Transaction open;
+    }
 
     ProducerState(short epoch) {
         this.epoch = epoch;
@@ -50,6 +66,43 @@ final class ProducerState {
         lastSeenMillis = seenMillis;
     }
 
+    /** Notes a marker, or a batch without sequences. A higher epoch restarts the sequences, and the same epoch keeps them (T17). */
+    Transactional seen(short newEpoch, long seenMillis) {
+        Transactional part = transactional();
+        if (newEpoch > epoch) {
+            epoch = newEpoch;
+            count = 0;
+            part.restarted = true;
+        }
+        lastSeenMillis = seenMillis;
+        return part;
+    }
+
+    Transactional transactional() {
+        if (transactional == null) {
+            transactional = new Transactional();
+        }
+        return transactional;
+    }
+
+    @Nullable
+    Transaction openTransaction() {
+        return transactional == null ? null : transactional.open;
+    }
+
+    int coordinatorEpoch() {
+        return transactional == null ? -1 : transactional.coordinatorEpoch;
+    }
+
+    long lastMarkerOffset() {
+        return transactional == null ? -1 : transactional.lastMarkerOffset;
+    }
+
+    /** False if the log has shown only markers of this epoch: the producer may have sent batches that are forgotten. */
+    boolean knowsSequence() {
+        return count > 0 || (transactional != null && transactional.restarted);
+    }
+
     short epoch() {
         return epoch;
     }
@@ -63,10 +116,13 @@ final class ProducerState {
     }
 
     long lastBaseOffset() {
-        return baseOffset(count - 1);
+        return Math.max(count == 0 ? -1 : baseOffset(count - 1), lastMarkerOffset());
     }
 
     int nextSequence() {
+        if (count == 0) {
+            return 0;
+        }
         int newest = slot(count - 1);
         return plus(baseSequence[newest], recordCount[newest]);
     }
@@ -84,7 +140,7 @@ final class ProducerState {
     /** Whether the whole range lies before the next sequence, in the half of the circle behind it. */
     boolean isBehind(int batchSequence, int records) {
         int back = (nextSequence() - batchSequence) & SEQUENCE_MASK;
-        return back >= records && back <= SEQUENCE_MASK / 2;
+        return count > 0 && back >= records && back <= SEQUENCE_MASK / 2;
     }
 
     int baseSequence(int i) {
@@ -99,6 +155,12 @@ final class ProducerState {
         return recordCount[slot(i)];
     }
 
+    /** The first offset of the open transaction, or -1. */
+    long firstOffset() {
+        Transaction open = openTransaction();
+        return open == null ? -1 : open.firstOffset;
+    }
+
     private int slot(int i) {
         return (oldest + i) % REMEMBERED;
     }
@@ -109,7 +171,10 @@ final class ProducerState {
 
     /** Same function of the log (I18): what it was last seen at is not part of it. */
     boolean sameAs(ProducerState other) {
-        if (epoch != other.epoch || count != other.count) {
+        if (epoch != other.epoch
+                || count != other.count
+                || coordinatorEpoch() != other.coordinatorEpoch()
+                || firstOffset() != other.firstOffset()) {
             return false;
         }
         for (int i = 0; i < count; i++) {
@@ -128,6 +193,12 @@ final class ProducerState {
         for (int i = 0; i < count; i++) {
             text.append(" [").append(baseSequence(i)).append('+').append(recordCount(i));
             text.append(" at ").append(baseOffset(i)).append(']');
+        }
+        if (transactional != null) {
+            text.append(" coordinator epoch ")
+                    .append(coordinatorEpoch())
+                    .append(" open from ")
+                    .append(firstOffset());
         }
         return text.toString();
     }

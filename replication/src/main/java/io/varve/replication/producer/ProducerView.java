@@ -4,7 +4,7 @@ package io.varve.replication.producer;
 /**
  * What is known of one idempotent producer of a partition. *Immutable.*
  *
- * @param lastSequence of the newest record that it sent
+ * @param lastSequence of the newest record that it sent in its epoch, or -1
  * @param lastSeenMillis when its newest batch came
  * @param coordinatorEpoch that of its last marker, or -1
  * @param transactionFirstOffset the first offset of its open transaction, or -1

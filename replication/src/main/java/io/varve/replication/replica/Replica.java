@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.replica;
 
+import io.varve.record.CoordinatorPosition;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.DamageException;
@@ -15,6 +16,7 @@ import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.producer.ProducerStates;
+import io.varve.replication.producer.Transactions;
 import io.varve.replication.protocol.FollowerPosition;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.NackCode;
@@ -25,6 +27,7 @@ import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.storage.Durability;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -182,6 +185,46 @@ public final class Replica {
         }
     }
 
+    /** As {@link #append}, for the batches of one write of a coordinator: all are staged or none (T21). */
+    public void appendAll(List<Append> appends, long nowNanos, long nowMillis) {
+        roles.timeIs(nowNanos);
+        Leader leader = roles.leader();
+        if (leader == null) {
+            appends.forEach(append -> append.reject(refusal(), sentence()));
+            return;
+        }
+        long endBefore = log.stagedEndOffset();
+        try {
+            leader.appendAll(appends, nowNanos, nowMillis);
+        } catch (RuntimeException broken) {
+            long end = log.stagedEndOffset();
+            fail(broken); // It answers those that were staged.
+            for (Append append : appends) {
+                if (endBefore >= end) {
+                    append.completion()
+                            .onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, sentence()));
+                }
+                endBefore += append.chunk().recordCount();
+            }
+        }
+    }
+
+    /** As {@link #append}, for a marker; see {@link Leader#appendMarker}. */
+    public void appendMarker(Append append, @Nullable CoordinatorPosition decision, long nowNanos, long nowMillis) {
+        roles.timeIs(nowNanos);
+        Leader leader = roles.leader();
+        if (leader == null) {
+            append.reject(refusal(), sentence());
+            return;
+        }
+        try {
+            leader.appendMarker(append, decision, nowNanos, nowMillis);
+        } catch (RuntimeException broken) {
+            fail(broken);
+            append.completion().onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, sentence()));
+        }
+    }
+
     public void onProposalAnswered(InSyncAnswer answer, long nowNanos) {
         roles.timeIs(nowNanos);
         event(() -> asLeader(leader -> leader.onProposalAnswered(answer, nowNanos)));
@@ -289,6 +332,10 @@ public final class Replica {
             if (checkpointed != roles.highWatermark()) {
                 checkpointed = roles.highWatermark();
                 log.checkpointHighWatermark(checkpointed);
+            }
+            Transactions transactions = transactions();
+            if (transactions != null) {
+                transactions.committedUpTo(checkpointed);
             }
         });
     }
@@ -408,6 +455,20 @@ public final class Replica {
     /** Null unless the role is LEADING. */
     public @Nullable Leader leader() {
         return roles.leader();
+    }
+
+    /** The offset below which every transaction is decided (T15). While the producer state is unknown, that is only the log start offset. */
+    public long lastStableOffset() {
+        Transactions transactions = transactions();
+        if (transactions != null) {
+            return Math.max(log.logStartOffset(), transactions.lastStableOffset(highWatermark()));
+        }
+        return roles.producers().areValid() ? highWatermark() : log.logStartOffset();
+    }
+
+    /** Null if the log has never had a transaction, and while the producer state is unknown. Borrowed: events change it. */
+    public @Nullable Transactions transactions() {
+        return roles.producers().areValid() ? roles.producers().states().transactions() : null;
     }
 
     /** The producers as of the log's staged end; empty while nobody knows, before a replay. Borrowed: events change it. */

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.replication.leader;
+
+import io.varve.record.BatchHeader;
+import io.varve.replication.AckLevel;
+import io.varve.replication.Append;
+import io.varve.replication.AppendCompletion;
+import io.varve.replication.AppendResult;
+import io.varve.replication.RejectReason;
+import io.varve.replication.ReplicaSettings;
+import io.varve.replication.TimestampBounds;
+import io.varve.storage.Chunk;
+import org.jspecify.annotations.Nullable;
+
+/** The checks of an append that do not depend on its producer's past. <i>Confined to the partition loop.</i> */
+final class AppendChecks {
+    private final LedEpoch epoch;
+    private final InFlight uncommitted;
+
+    AppendChecks(LedEpoch epoch, InFlight uncommitted) {
+        this.epoch = epoch;
+        this.uncommitted = uncommitted;
+    }
+
+    /** Returns why the leader cannot take this request now, or null. */
+    AppendResult.@Nullable Rejected refusal(Append append, boolean isolated, long nowNanos) {
+        int wanted = append.leaderEpoch();
+        if (wanted != Append.ANY_EPOCH && wanted < epoch.leaderEpoch) {
+            return epoch.rejection(
+                    RejectReason.FENCED_LEADER_EPOCH,
+                    "leader epoch " + wanted + " is stale; the current one is " + epoch.leaderEpoch);
+        }
+        if (wanted != Append.ANY_EPOCH && wanted > epoch.leaderEpoch) { // P2: never adopted from a peer
+            return epoch.rejection(
+                    RejectReason.UNKNOWN_LEADER_EPOCH,
+                    "leader epoch " + wanted + " is not known on this node yet; the current one is "
+                            + epoch.leaderEpoch);
+        }
+        if (append.deadlineNanos() - nowNanos <= 0) {
+            return epoch.rejection(
+                    RejectReason.REQUEST_TIMED_OUT, "the request timed out before the batch was appended");
+        }
+        if (append.acks() != AckLevel.ALL && append.chunk().producerId() >= 0) { // its duplicates could not be told
+            return epoch.rejection(
+                    RejectReason.INVALID_REQUIRED_ACKS, "an idempotent producer needs acks=all, not " + append.acks());
+        }
+        if (append.acks() != AckLevel.ALL && append.expectedEndOffset() != Append.ANY_OFFSET) {
+            return epoch.rejection(
+                    RejectReason.INVALID_REQUIRED_ACKS, "a conditional append needs acks=all, not " + append.acks());
+        }
+        if (append.chunk().isTransactional() && append.expectedEndOffset() != Append.ANY_OFFSET) {
+            return epoch.rejection(
+                    RejectReason.INVALID_REQUEST, "a batch in a transaction cannot have an expected end offset");
+        }
+        if (append.acks() != AckLevel.ALL && isolated) { // another leader may be elected any moment
+            return epoch.rejection(
+                    RejectReason.NOT_LEADER_OR_FOLLOWER, "this node has lost contact with the controller");
+        }
+        if (append.acks() == AckLevel.ALL && !epoch.acks.hasEnoughReplicas()) { // P26
+            return epoch.rejection(
+                    RejectReason.NOT_ENOUGH_REPLICAS,
+                    "the number of in-sync replicas is " + epoch.acks.isrSize() + ", but min.insync.replicas requires "
+                            + epoch.acks.minIsr());
+        }
+        return null;
+    }
+
+    /** Returns why the disk or the followers cannot take more now, or null. */
+    AppendResult.@Nullable Rejected backpressure(Append append, ReplicaSettings settings) {
+        if (epoch.log.stagedBytes() >= settings.stagedBytesMax()) {
+            return epoch.rejection(
+                    RejectReason.THROTTLING_QUOTA_EXCEEDED,
+                    epoch.log.stagedBytes() + " bytes are waiting to be written to disk, and the limit is "
+                            + settings.stagedBytesMax());
+        }
+        long uncommittedMax = epoch.bounds.uncommittedBytesMax();
+        if (append.acks() == AckLevel.ALL && uncommitted.bytes() >= uncommittedMax) {
+            return epoch.rejection(
+                    RejectReason.THROTTLING_QUOTA_EXCEEDED,
+                    uncommitted.bytes() + " bytes are waiting to be replicated, and the limit is " + uncommittedMax);
+        }
+        return null;
+    }
+
+    /** Returns why the topic does not take the batch's newest or first timestamp, or null. */
+    AppendResult.@Nullable Rejected badTimestamp(Chunk chunk, ReplicaSettings settings, long nowMillis) {
+        if (settings.logAppendTime() || settings.timestamps() == TimestampBounds.NONE) {
+            return null;
+        }
+        long timestamp = chunk.maxTimestamp();
+        String problem = settings.timestamps().problem(timestamp, nowMillis);
+        if (problem == null) {
+            timestamp = BatchHeader.baseTimestamp(chunk.nioBuffer(), 0);
+            problem = settings.timestamps().problem(timestamp, nowMillis);
+        }
+        return problem == null
+                ? null
+                : new AppendResult.Rejected(RejectReason.INVALID_TIMESTAMP, epoch.says(problem), timestamp);
+    }
+
+    /** Answers a conditional append whose expected offset is not the log end offset (T25), and releases its chunk. */
+    void refuseConditional(Append append, PendingAppends unanswered, boolean mayBeDeposed) {
+        long expected = append.expectedEndOffset();
+        long end = epoch.log.stagedEndOffset();
+        if (expected > end && mayBeDeposed) { // The client may have read from a newer leader.
+            append.reject(epoch.rejection(
+                    RejectReason.NOT_LEADER_OR_FOLLOWER, "this node has lost contact with the controller"));
+            return;
+        }
+        AppendResult.Rejected refusal = new AppendResult.Rejected(
+                expected > end ? RejectReason.OFFSET_OUT_OF_RANGE : RejectReason.OFFSET_MISMATCH,
+                epoch.says("the append expects the end offset " + expected + ", but the log ends at " + end),
+                AppendResult.NO_TIME,
+                end);
+        if (expected > end || end <= epoch.acks.highWatermark()) {
+            append.reject(refusal);
+            return;
+        }
+        append.chunk().release();
+        AppendCompletion completion = append.completion();
+        // T28: the refusal is final only if the conflicting records cannot be truncated.
+        unanswered
+                .until(AckLevel.ALL)
+                .add(
+                        expected,
+                        end,
+                        AppendResult.NO_TIME,
+                        append.deadlineNanos(),
+                        result -> completion.onResult(
+                                result instanceof AppendResult.Indeterminate open
+                                        ? undecided(open.reason(), expected)
+                                        : refusal));
+    }
+
+    private AppendResult.Rejected undecided(RejectReason reason, long offset) {
+        return epoch.rejection(
+                reason == RejectReason.NOT_ENOUGH_REPLICAS_AFTER_APPEND ? RejectReason.NOT_ENOUGH_REPLICAS : reason,
+                "another batch is at the expected offset " + offset
+                        + ", but it is not committed yet; retry the append");
+    }
+}
