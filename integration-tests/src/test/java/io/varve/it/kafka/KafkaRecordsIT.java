@@ -18,7 +18,14 @@ import io.varve.kafka.fixture.TestConnection;
 import io.varve.record.BatchHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
@@ -29,10 +36,13 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -258,6 +268,37 @@ class KafkaRecordsIT {
         assertThat(NODE.process().get("/metrics").body())
                 .contains("varve_batches_refused_total{path=\"kafka\",reason=\"CORRUPT_MESSAGE\"} 1.0")
                 .contains("varve_batches_refused_total{path=\"kafka\",reason=\"INVALID_REQUIRED_ACKS\"} 1.0");
+    }
+
+    @Test
+    @Timeout(120)
+    void shouldGiveAReadCommittedConsumerOnlyTheCommittedTransactions() throws Exception {
+        String servers = "127.0.0.1:" + PORT;
+        Map<String, Object> settings = Map.of("bootstrap.servers", servers, "transactional.id", topic);
+        try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+            producer.initTransactions();
+            for (String value : List.of("first", "aborted", "last")) {
+                producer.beginTransaction();
+                producer.send(new ProducerRecord<>(topic, value)).get();
+                if (value.equals("aborted")) {
+                    producer.abortTransaction();
+                } else {
+                    producer.commitTransaction();
+                }
+            }
+        }
+
+        List<String> read = new ArrayList<>();
+        settings = Map.of(
+                "bootstrap.servers", servers, "isolation.level", "read_committed", "auto.offset.reset", "earliest");
+        try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+            consumer.assign(List.of(new TopicPartition(topic, 0)));
+            while (read.size() < 2) {
+                consumer.poll(Duration.ofMillis(100))
+                        .forEach(record -> read.add(record.offset() + " " + record.value()));
+            }
+        }
+        assertThat(read).containsExactly("0 first", "4 last");
     }
 
     private void recreateTopic() {

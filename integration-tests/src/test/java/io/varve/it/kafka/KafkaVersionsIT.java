@@ -20,6 +20,7 @@ import java.util.UUID;
 import java.util.function.IntFunction;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
@@ -27,6 +28,8 @@ import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -37,6 +40,7 @@ import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
@@ -183,10 +187,6 @@ class KafkaVersionsIT {
     @Test
     void shouldTellAboutGroupsInEveryVersion() throws IOException {
         expect(version -> coordinator(version, (byte) 0, "group"), Errors.NONE);
-        expect(
-                version -> coordinator(version, (byte) (version == 0 ? 0 : 1), "transaction"),
-                Errors.NONE,
-                Errors.INVALID_REQUEST);
         expect(version -> new ListGroupsRequestData(), Errors.NONE);
         expect(
                 version -> new DescribeGroupsRequestData().setGroups(List.of(MISSING)),
@@ -205,6 +205,26 @@ class KafkaVersionsIT {
                         .setSubscribedTopicNames(List.of(TOPIC))
                         .setTopicPartitions(List.of()),
                 Errors.NONE);
+    }
+
+    @Test
+    void shouldAnswerTransactionRequestsInEveryVersion() throws IOException {
+        expect(version -> coordinator(version, (byte) (version == 0 ? 0 : 1), "transaction"), Errors.NONE);
+        expect(
+                version -> new InitProducerIdRequestData()
+                        .setTransactionalId("transaction")
+                        .setTransactionTimeoutMs(60_000),
+                Errors.NONE);
+        expect(
+                version -> new DescribeTransactionsRequestData().setTransactionalIds(List.of("transaction")),
+                Errors.NONE);
+        expect(version -> new ListTransactionsRequestData(), Errors.NONE);
+        expect(
+                version -> new AddOffsetsToTxnRequestData()
+                        .setTransactionalId(MISSING)
+                        .setGroupId("group"),
+                Errors.INVALID_PRODUCER_ID_MAPPING);
+        expect(version -> new EndTxnRequestData().setTransactionalId(MISSING), Errors.INVALID_PRODUCER_ID_MAPPING);
     }
 
     @Test

@@ -42,7 +42,8 @@ class EveryKafkaKeyIT {
             Set.of(ApiKeys.API_VERSIONS, ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
 
     /** They answer whoever has logged in, and leave out what is hidden. */
-    private static final Set<ApiKeys> KNOWN = Set.of(ApiKeys.DESCRIBE_CLUSTER, ApiKeys.LIST_GROUPS);
+    private static final Set<ApiKeys> KNOWN =
+            Set.of(ApiKeys.DESCRIBE_CLUSTER, ApiKeys.LIST_GROUPS, ApiKeys.LIST_TRANSACTIONS);
 
     private static final String RIGHTS = """
             WRITE TOPIC: PRODUCE INIT_PRODUCER_ID
@@ -59,9 +60,14 @@ class EveryKafkaKeyIT {
             DELETE GROUP: DELETE_GROUPS
             DELETE GROUP, READ TOPIC: OFFSET_DELETE
             DESCRIBE CLUSTER: DESCRIBE_LOG_DIRS DESCRIBE_QUORUM LIST_PARTITION_REASSIGNMENTS DESCRIBE_ACLS DESCRIBE_USER_SCRAM_CREDENTIALS
-            ALTER CLUSTER: ALTER_PARTITION_REASSIGNMENTS ELECT_LEADERS CREATE_ACLS DELETE_ACLS ALTER_USER_SCRAM_CREDENTIALS
+            ALTER CLUSTER: ALTER_PARTITION_REASSIGNMENTS ELECT_LEADERS CREATE_ACLS DELETE_ACLS ALTER_USER_SCRAM_CREDENTIALS WRITE_TXN_MARKERS
             DESCRIBE_CONFIGS CLUSTER: LIST_CONFIG_RESOURCES DESCRIBE_CLIENT_QUOTAS
             ALTER_CONFIGS CLUSTER: ALTER_CLIENT_QUOTAS
+            WRITE TRANSACTIONAL_ID: END_TXN
+            WRITE TRANSACTIONAL_ID, WRITE TOPIC: ADD_PARTITIONS_TO_TXN
+            WRITE TRANSACTIONAL_ID, READ GROUP: ADD_OFFSETS_TO_TXN
+            WRITE TRANSACTIONAL_ID, READ GROUP, READ TOPIC: TXN_OFFSET_COMMIT
+            DESCRIBE TRANSACTIONAL_ID: DESCRIBE_TRANSACTIONS
             DELETE TOPIC: DELETE_RECORDS DELETE_TOPICS
             """;
 
@@ -130,7 +136,7 @@ class EveryKafkaKeyIT {
 
     /** One of everything, with the name or the id of the thing wherever one fits. */
     private @Nullable Object sample(String field, Type type) {
-        if (field.equals("transactional_id") || field.equals("cursor")) {
+        if ((field.equals("transactional_id") && type.isNullable()) || field.equals("cursor")) {
             return null;
         }
         if (type instanceof Schema schema) {

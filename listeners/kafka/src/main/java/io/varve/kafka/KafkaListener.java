@@ -5,6 +5,7 @@ import io.varve.broker.Broker;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ClientListener;
 import io.varve.broker.listener.ListenerPolicy;
+import io.varve.broker.transaction.TransactionOperations;
 import io.varve.kafka.cluster.DescribeCluster;
 import io.varve.kafka.cluster.DescribeLogDirs;
 import io.varve.kafka.cluster.DescribeQuorum;
@@ -28,7 +29,6 @@ import io.varve.kafka.groups.SyncGroup;
 import io.varve.kafka.groups.TxnOffsetCommit;
 import io.varve.kafka.records.DescribeProducers;
 import io.varve.kafka.records.Fetch;
-import io.varve.kafka.records.InitProducerId;
 import io.varve.kafka.records.ListOffsets;
 import io.varve.kafka.records.OffsetForLeaderEpoch;
 import io.varve.kafka.records.Produce;
@@ -42,6 +42,13 @@ import io.varve.kafka.topics.DeleteRecords;
 import io.varve.kafka.topics.DeleteTopics;
 import io.varve.kafka.topics.DescribeConfigs;
 import io.varve.kafka.topics.ListConfigResources;
+import io.varve.kafka.transactions.AddOffsetsToTxn;
+import io.varve.kafka.transactions.AddPartitionsToTxn;
+import io.varve.kafka.transactions.DescribeTransactions;
+import io.varve.kafka.transactions.EndTxn;
+import io.varve.kafka.transactions.InitProducerId;
+import io.varve.kafka.transactions.ListTransactions;
+import io.varve.kafka.transactions.WriteTxnMarkers;
 import io.varve.kafka.wire.ApiVersions;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.KafkaConnection;
@@ -94,9 +101,14 @@ public final class KafkaListener implements ClientListener {
     private static Apis apis(Broker broker, String listener) {
         Apis apis = new Apis();
         groups(apis, broker);
+        transactions(apis, broker);
         administration(apis, broker);
         KafkaConnection.serveLogin(apis);
-        return apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis))
+        return apis.serve(
+                        ApiKeys.API_VERSIONS,
+                        0,
+                        4,
+                        new ApiVersions(apis, () -> broker.image().get().featureLevel()))
                 .serve(ApiKeys.METADATA, 0, 13, new Metadata(broker))
                 // Older versions are told, and refused: one client sends everything uncompressed otherwise.
                 .serve(ApiKeys.PRODUCE, 0, 13, new Produce(broker.data().producerIds(), broker.image(), listener))
@@ -116,11 +128,6 @@ public final class KafkaListener implements ClientListener {
                         0,
                         0,
                         new DescribeProducers(broker.data().queries()))
-                .serve(
-                        ApiKeys.INIT_PRODUCER_ID,
-                        0,
-                        5,
-                        new InitProducerId(broker.data().producerIds()))
                 .serve(ApiKeys.FIND_COORDINATOR, 0, 6, new FindCoordinator(broker));
     }
 
@@ -138,6 +145,17 @@ public final class KafkaListener implements ClientListener {
                 .serve(ApiKeys.DESCRIBE_GROUPS, 0, 6, new DescribeGroups(broker))
                 .serve(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, new ConsumerGroupDescribe(broker))
                 .serve(ApiKeys.DELETE_GROUPS, 0, 2, new DeleteGroups(broker));
+    }
+
+    private static void transactions(Apis apis, Broker broker) {
+        TransactionOperations transactions = broker.transactions();
+        apis.serve(ApiKeys.INIT_PRODUCER_ID, 0, 5, new InitProducerId(broker))
+                .serve(ApiKeys.ADD_PARTITIONS_TO_TXN, 0, 3, new AddPartitionsToTxn(transactions))
+                .serve(ApiKeys.ADD_OFFSETS_TO_TXN, 0, 4, new AddOffsetsToTxn(transactions))
+                .serve(ApiKeys.END_TXN, 0, 5, new EndTxn(transactions))
+                .serve(ApiKeys.DESCRIBE_TRANSACTIONS, 0, 0, new DescribeTransactions(transactions))
+                .serve(ApiKeys.LIST_TRANSACTIONS, 0, 2, new ListTransactions(transactions))
+                .serve(ApiKeys.WRITE_TXN_MARKERS, 1, 2, new WriteTxnMarkers(transactions));
     }
 
     private static void administration(Apis apis, Broker broker) {

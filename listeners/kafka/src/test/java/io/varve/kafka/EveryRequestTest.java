@@ -11,6 +11,10 @@ import java.util.TreeSet;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopicCollection;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
@@ -37,8 +41,10 @@ import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
@@ -53,6 +59,9 @@ import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.AfterEach;
@@ -74,7 +83,8 @@ class EveryRequestTest {
             ApiKeys.METADATA,
             ApiKeys.DESCRIBE_CLUSTER,
             ApiKeys.DESCRIBE_TOPIC_PARTITIONS,
-            ApiKeys.LIST_GROUPS);
+            ApiKeys.LIST_GROUPS,
+            ApiKeys.LIST_TRANSACTIONS);
 
     /** The tests of the data path cover these. */
     private static final Set<ApiKeys> DATA = Set.of(
@@ -158,6 +168,20 @@ class EveryRequestTest {
                             List.of(new AlterUserScramCredentialsRequestData.ScramCredentialDeletion().setName("u"))),
             new DescribeClientQuotasRequestData(),
             new AlterClientQuotasRequestData().setEntries(List.of(new AlterClientQuotasRequestData.EntryData())),
+            new AddPartitionsToTxnRequestData()
+                    .setV3AndBelowTransactionalId("t")
+                    .setV3AndBelowTopics(new AddPartitionsToTxnTopicCollection(List.of(new AddPartitionsToTxnTopic()
+                                    .setName("there")
+                                    .setPartitions(List.of(0)))
+                            .iterator())),
+            new AddOffsetsToTxnRequestData().setTransactionalId("t").setGroupId("g"),
+            new EndTxnRequestData().setTransactionalId("t"),
+            new DescribeTransactionsRequestData().setTransactionalIds(List.of("t")),
+            new WriteTxnMarkersRequestData()
+                    .setMarkers(List.of(new WritableTxnMarker()
+                            .setTopics(List.of(new WritableTxnMarkerTopic()
+                                    .setName("there")
+                                    .setPartitionIndexes(List.of(0)))))),
             new InitProducerIdRequestData().setTransactionalId(null));
 
     private final TestListener listener = new TestListener();
@@ -200,7 +224,7 @@ class EveryRequestTest {
                             .orElseThrow(() -> new AssertionError(key + " needs a sample request"));
             assertThat(listener.ask(range.maxVersion(), request).data().toString())
                     .as(key.toString())
-                    .containsPattern("errorCode=(29|30|31|53)\\b");
+                    .containsPattern("[eE]rrorCode=(29|30|31|53)\\b");
         }
         assertThat(listener.node.commands).hasSize(commands);
     }

@@ -16,55 +16,58 @@ import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
+import org.jspecify.annotations.Nullable;
 
-/** Finds the node that coordinates a group. */
+/** Finds the node that coordinates a group or a transactional id. */
 public record FindCoordinator(Broker broker) implements Handler<FindCoordinatorRequestData> {
     private static final short MANY_KEYS = 4; // from this version on
 
     @Override
     public void handle(Call call, FindCoordinatorRequestData request) {
         List<String> keys = call.version() < MANY_KEYS ? List.of(request.key()) : request.coordinatorKeys();
-        if (request.keyType() != CoordinatorType.GROUP.id()) {
-            // The error must not be retriable, or a producer would hang for a minute.
-            String why = "this cluster supports consumer groups, but not transactions or share groups";
-            call.answer(answer(
-                    call.version(),
-                    keys.stream()
-                            .map(key -> refused(key, Errors.INVALID_REQUEST, why))
-                            .toList()));
-            return;
-        }
-        call.answer(Futures.all(keys.stream().map(group -> find(call, group)).toList())
+        call.answer(Futures.all(keys.stream()
+                        .map(key -> find(call, request.keyType(), key))
+                        .toList())
                 .thenApply(found -> answer(call.version(), found)));
     }
 
-    private CompletableFuture<Coordinator> find(Call call, String group) {
+    private CompletableFuture<Coordinator> find(Call call, byte type, String key) {
+        boolean isGroup = type == CoordinatorType.GROUP.id();
+        if (!isGroup && type != CoordinatorType.TRANSACTION.id()) {
+            String why = "this cluster has coordinators for consumer groups and transactions, but not for keys of type "
+                    + type;
+            return CompletableFuture.completedFuture(refused(key, Errors.INVALID_REQUEST, why));
+        }
         try {
-            return broker.groups()
-                    .findCoordinator(call.caller(), group)
-                    .thenApply(node -> encode(
-                            group,
-                            node,
-                            Brokers.of(
-                                    broker.image().get(), call.caller().origin().listener())));
-        } catch (BrokerException denied) {
-            Errors error = Codes.error(denied);
-            return CompletableFuture.completedFuture(refused(group, error, error.message()));
+            return (isGroup
+                            ? broker.groups().findCoordinator(call.caller(), key)
+                            : broker.transactions().findCoordinator(call.caller(), key))
+                    .thenApply(node -> encode(call, isGroup ? "group" : "transactional id", key, node));
+        } catch (BrokerException refusal) {
+            // T24: below the feature level of transactions, clients fail at once with INVALID_REQUEST and show its
+            // message.
+            Errors error = Codes.error(refusal);
+            return CompletableFuture.completedFuture(refused(
+                    key,
+                    error == Errors.UNSUPPORTED_VERSION ? Errors.INVALID_REQUEST : error,
+                    Codes.sentence(refusal)));
         }
     }
 
-    private static Coordinator encode(String group, int leader, Brokers brokers) {
-        Optional<Endpoint> endpoint = brokers.endpoint(leader);
+    private Coordinator encode(Call call, String kind, String key, int leader) {
+        Optional<Endpoint> endpoint = Brokers.of(
+                        broker.image().get(), call.caller().origin().listener())
+                .endpoint(leader);
         return endpoint.isEmpty()
-                ? refused(group, Errors.COORDINATOR_NOT_AVAILABLE, "group " + group + " currently has no coordinator")
+                ? refused(key, Errors.COORDINATOR_NOT_AVAILABLE, kind + " " + key + " currently has no coordinator")
                 : new Coordinator()
-                        .setKey(group)
+                        .setKey(key)
                         .setNodeId(leader)
                         .setHost(endpoint.get().host())
                         .setPort(endpoint.get().port());
     }
 
-    private static Coordinator refused(String key, Errors error, String why) {
+    private static Coordinator refused(String key, Errors error, @Nullable String why) {
         return new Coordinator()
                 .setKey(key)
                 .setNodeId(-1)

@@ -16,7 +16,7 @@ import org.apache.kafka.common.message.DescribeProducersResponseData.PartitionRe
 import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
 import org.apache.kafka.common.message.DescribeProducersResponseData.TopicResponse;
 
-/** Lists the idempotent producers of partitions that this node leads or follows. */
+/** Lists the idempotent and transactional producers of partitions that this node leads or follows. */
 public final class DescribeProducers implements Handler<DescribeProducersRequestData> {
     private final PartitionQueries queries;
 
@@ -46,13 +46,13 @@ public final class DescribeProducers implements Handler<DescribeProducersRequest
         call.answer(Futures.all(parts).thenApply(done -> response));
     }
 
-    /** The fields of transactions stay empty. */
     private static ProducerState state(ProducerView producer) {
         return new ProducerState()
                 .setProducerId(producer.producerId())
                 .setProducerEpoch(producer.epoch())
                 .setLastSequence(producer.lastSequence())
                 .setLastTimestamp(producer.lastSeenMillis())
-                .setCoordinatorEpoch(-1);
+                .setCoordinatorEpoch(producer.coordinatorEpoch())
+                .setCurrentTxnStartOffset(producer.transactionFirstOffset());
     }
 }

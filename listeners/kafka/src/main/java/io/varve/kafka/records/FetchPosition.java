@@ -8,12 +8,17 @@ import io.varve.kafka.wire.KafkaConnection;
 import io.varve.kafka.wire.StoredRecords;
 import io.varve.proto.v1.Error;
 import io.varve.replication.Delivery;
+import io.varve.replication.ReadIsolation;
 import io.varve.replication.ReadRequest;
+import io.varve.storage.AbortedRange;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +31,7 @@ final class FetchPosition implements ReadHandle.Listener {
     private final KafkaConnection connection;
     private final Runnable onNews;
     private final int leaderEpoch;
+    private final ReadIsolation isolation;
     private final Queue<Delivery> ready = new ArrayDeque<>(2);
     private final ReadHandle handle;
     private long nextOffset; // of what is sent next
@@ -35,6 +41,7 @@ final class FetchPosition implements ReadHandle.Listener {
     private boolean isClosed;
     private @Nullable Error error;
     private long highWatermark = -1;
+    private long lastStableOffset = -1;
     private long logStartOffset = -1;
     private long requestedNanos;
 
@@ -46,21 +53,31 @@ final class FetchPosition implements ReadHandle.Listener {
             KafkaConnection connection,
             TopicAccess topic,
             FetchPartition wanted,
+            ReadIsolation isolation,
             int creditBytes,
             int windowBytes,
             Runnable onNews) {
         this.connection = connection;
         this.onNews = onNews;
         this.leaderEpoch = wanted.currentLeaderEpoch();
+        this.isolation = isolation;
         this.nextOffset = wanted.fetchOffset();
         ReadRequest request = new ReadRequest(
-                nextOffset, Math.max(0, wanted.lastFetchedEpoch()), Math.max(0, leaderEpoch), creditBytes, windowBytes);
+                nextOffset,
+                Math.max(0, wanted.lastFetchedEpoch()),
+                Math.max(0, leaderEpoch),
+                creditBytes,
+                windowBytes,
+                isolation);
         this.handle = connection.reads().open(topic, wanted.partition(), request, this);
     }
 
-    /** Whether a request for this offset can be served from here. */
-    boolean isAt(FetchPartition wanted) {
-        return wanted.fetchOffset() == nextOffset && wanted.currentLeaderEpoch() == leaderEpoch && error == null;
+    /** Whether the request can be served from here. What was read ahead at another isolation level cannot be used. */
+    boolean isAt(FetchPartition wanted, ReadIsolation wantedIsolation) {
+        return wanted.fetchOffset() == nextOffset
+                && wantedIsolation == isolation
+                && wanted.currentLeaderEpoch() == leaderEpoch
+                && error == null;
     }
 
     @Override
@@ -68,6 +85,7 @@ final class FetchPosition implements ReadHandle.Listener {
         connection.network().enqueue(() -> {
             hasAnswered = true;
             highWatermark = delivery.highWatermark();
+            lastStableOffset = delivery.lastStableOffset();
             logStartOffset = delivery.logStartOffset();
             if (isClosed || delivery.sizeBytes() == 0) {
                 delivery.batches().release();
@@ -109,18 +127,27 @@ final class FetchPosition implements ReadHandle.Listener {
         return Math.max(highWatermark, handle.highWatermark());
     }
 
+    long lastStableOffset() {
+        return Math.max(lastStableOffset, handle.lastStableOffset());
+    }
+
+    /** The end of what this consumer may read. */
+    private long endOffset() {
+        return isolation == ReadIsolation.COMMITTED ? lastStableOffset() : highWatermark();
+    }
+
     long logStartOffset() {
         return logStartOffset < 0 ? handle.logStartOffset() : logStartOffset;
     }
 
     /**
-     * Takes the batches that fit, and lets the reader continue.
+     * Moves the batches that fit into the response, and lets the reader continue. Returns their size.
      *
      * @param atLeastOne whether the first delivery is taken whatever its size
      */
-    @Nullable
-    StoredRecords take(int maxBytes, boolean atLeastOne) {
+    int take(PartitionData response, int maxBytes, boolean atLeastOne) {
         List<ByteBuf> batches = new ArrayList<>();
+        List<AbortedRange> aborted = isolation == ReadIsolation.COMMITTED ? new ArrayList<>() : null;
         int bytes = 0;
         for (Delivery next = ready.peek();
                 next != null
@@ -131,13 +158,31 @@ final class FetchPosition implements ReadHandle.Listener {
             batches.add(next.batches());
             bytes += next.sizeBytes();
             nextOffset = next.nextOffset();
+            if (aborted != null) {
+                aborted.addAll(next.aborted());
+            }
+        }
+        if (aborted != null) {
+            response.setAbortedTransactions(aborted.isEmpty() ? List.of() : encode(aborted));
         }
         if (batches.isEmpty()) {
-            return null;
+            return 0;
         }
         readyBytes -= bytes;
         handle.addCredit(bytes);
-        return new StoredRecords(batches, bytes);
+        response.setRecords(new StoredRecords(batches, bytes));
+        return bytes;
+    }
+
+    /** T16: a transaction that spans several deliveries is listed once, and clients rely on the order. */
+    private static List<AbortedTransaction> encode(List<AbortedRange> aborted) {
+        return aborted.stream()
+                .distinct()
+                .sorted(Comparator.comparingLong(AbortedRange::firstOffset))
+                .map(range -> new AbortedTransaction()
+                        .setProducerId(range.producerId())
+                        .setFirstOffset(range.firstOffset()))
+                .toList();
     }
 
     /**
@@ -147,7 +192,7 @@ final class FetchPosition implements ReadHandle.Listener {
     void requested(boolean isOpen, long nowNanos) {
         requestedNanos = nowNanos;
         isRequested = isOpen;
-        handle.demand(error == null && (isOpen || (ready.isEmpty() && highWatermark() > nextOffset)));
+        handle.demand(error == null && (isOpen || (ready.isEmpty() && endOffset() > nextOffset)));
     }
 
     long requestedNanos() {

@@ -9,8 +9,8 @@ import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Ids;
 import io.varve.kafka.wire.KafkaConnection;
-import io.varve.kafka.wire.StoredRecords;
 import io.varve.proto.v1.Error;
+import io.varve.replication.ReadIsolation;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -61,6 +61,7 @@ final class FetchSession implements KafkaConnection.State {
     private final Map<Key, FetchPosition> positions = new HashMap<>();
     private @Nullable Call open;
     private FetchRequestData request = new FetchRequestData();
+    private ReadIsolation isolation = ReadIsolation.UNCOMMITTED;
     private List<List<Item>> items = List.of(); // in the order of the request's topics
     private Future<?> timeout = CompletableFuture.completedFuture(null);
     private long requestNanos;
@@ -78,6 +79,7 @@ final class FetchSession implements KafkaConnection.State {
             call.answer(new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
             return;
         }
+        isolation = IsolationLevels.of(wanted.isolationLevel());
         reads.identify(call.caller());
         open = call;
         request = wanted;
@@ -115,14 +117,15 @@ final class FetchSession implements KafkaConnection.State {
     private Item item(TopicAccess topic, FetchPartition wanted, int window) {
         Key key = new Key(topic.id(), wanted.partition());
         FetchPosition position = positions.get(key);
-        if (position == null || !position.isAt(wanted)) {
+        if (position == null || !position.isAt(wanted, isolation)) {
             if (position != null) {
                 positions.remove(key);
                 position.close();
             }
             int credit = Math.max(1, Math.min(Math.min(wanted.partitionMaxBytes(), request.maxBytes()), window));
             try {
-                position = new FetchPosition(connection, topic, wanted, credit, window, this::respondIfReady);
+                position =
+                        new FetchPosition(connection, topic, wanted, isolation, credit, window, this::respondIfReady);
             } catch (BrokerException refusal) {
                 return new Item(topic.id(), wanted, null, Codes.read(refusal.error()));
             }
@@ -208,12 +211,9 @@ final class FetchSession implements KafkaConnection.State {
                     continue;
                 }
                 item.position.requested(false, now);
-                StoredRecords records = item.position.take(Math.min(left, item.wanted.partitionMaxBytes()), isEmpty);
-                if (records != null) {
-                    data.setRecords(records);
-                    left -= records.sizeInBytes();
-                    isEmpty = false;
-                }
+                int bytes = item.position.take(data, Math.min(left, item.wanted.partitionMaxBytes()), isEmpty);
+                left -= bytes;
+                isEmpty &= bytes == 0;
             }
         }
         items = List.of();
@@ -231,8 +231,9 @@ final class FetchSession implements KafkaConnection.State {
         }
         Error error = item.position.error();
         if (error == null) {
-            return data.setHighWatermark(item.position.highWatermark())
-                    .setLastStableOffset(item.position.highWatermark()) // equal while there are no transactions
+            long lastStableOffset = item.position.lastStableOffset(); // The two are published separately.
+            return data.setHighWatermark(Math.max(lastStableOffset, item.position.highWatermark()))
+                    .setLastStableOffset(lastStableOffset)
                     .setLogStartOffset(item.position.logStartOffset());
         }
         if (version >= FIRST_VERSION_WITH_DIVERGING_EPOCH && error.containsMetadata(ReadHandle.END_OFFSET)) {

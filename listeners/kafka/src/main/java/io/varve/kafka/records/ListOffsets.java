@@ -8,6 +8,7 @@ import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import io.varve.replication.OffsetAnswer;
+import io.varve.replication.ReadIsolation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +20,7 @@ import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicR
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 
-/** Tells where partitions begin and end, and which offset a timestamp has. */
+/** Tells where partitions begin and end, and which offset a timestamp has. For read_committed they end at the last stable offset (T16). */
 public final class ListOffsets implements Handler<ListOffsetsRequestData> {
     private static final short FIRST_VERSION_WITH_EPOCHS = 4;
 
@@ -31,6 +32,7 @@ public final class ListOffsets implements Handler<ListOffsetsRequestData> {
 
     @Override
     public void handle(Call call, ListOffsetsRequestData request) {
+        ReadIsolation isolation = IsolationLevels.of(request.isolationLevel());
         ListOffsetsResponseData response = new ListOffsetsResponseData();
         List<CompletableFuture<ListOffsetsPartitionResponse>> parts = new ArrayList<>();
         request.topics().forEach(topic -> {
@@ -43,7 +45,7 @@ public final class ListOffsets implements Handler<ListOffsetsRequestData> {
                 if (asked.timestamp() < ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP) {
                     result.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
                 } else {
-                    parts.add(find(call, topic.name(), asked)
+                    parts.add(find(call, topic.name(), asked, isolation)
                             .handle((found, failure) -> failure != null
                                     ? result.setErrorCode(Codes.readCode(failure))
                                     : fill(result, asked.timestamp(), found, call.version())));
@@ -53,16 +55,18 @@ public final class ListOffsets implements Handler<ListOffsetsRequestData> {
         call.answer(Futures.all(parts).thenApply(done -> response));
     }
 
-    private CompletableFuture<OffsetAnswer.Found> find(Call call, String topic, ListOffsetsPartition asked) {
+    private CompletableFuture<OffsetAnswer.Found> find(
+            Call call, String topic, ListOffsetsPartition asked, ReadIsolation isolation) {
         var target = new PartitionQueries.Target(topic, asked.partitionIndex(), asked.currentLeaderEpoch());
         if (asked.timestamp() >= 0) {
-            return queries.offset(call.caller(), target, asked.timestamp());
+            return queries.offset(call.caller(), target, asked.timestamp(), isolation);
         }
         Position position = isEarliest(asked.timestamp()) ? Position.EARLIEST : Position.LATEST;
         return queries.offset(
                 call.caller(),
                 target,
-                asked.timestamp() == ListOffsetsRequest.MAX_TIMESTAMP ? Position.MAX_TIMESTAMP : position);
+                asked.timestamp() == ListOffsetsRequest.MAX_TIMESTAMP ? Position.MAX_TIMESTAMP : position,
+                isolation);
     }
 
     /** There is no tiered storage, so all records are local. */

@@ -12,6 +12,7 @@ import io.varve.broker.data.PendingAppend;
 import io.varve.broker.data.ProducerIds;
 import io.varve.broker.data.TopicAccess;
 import io.varve.kafka.records.UnacknowledgedBatches.Order;
+import io.varve.kafka.transactions.TransactionErrors;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
@@ -51,9 +52,12 @@ public final class Produce implements Handler<ProduceRequestData> {
     private static final short FIRST_VERSION_WITH_MESSAGES = 8;
 
     // Positions in a batch's header.
+    private static final int ATTRIBUTES_AT = 21;
     private static final int PRODUCER_ID_AT = 43;
     private static final int PRODUCER_EPOCH_AT = 51;
     private static final int BASE_SEQUENCE_AT = 53;
+
+    private static final int TRANSACTIONAL_BIT = 0x10;
 
     /** Stands for the node's default timeout. */
     private static final int DEFAULT_TIMEOUT = 0;
@@ -121,6 +125,7 @@ public final class Produce implements Handler<ProduceRequestData> {
         private final Appender appender;
         private final Acks acks;
         private final int timeoutMs;
+        private final @Nullable String transactionalId;
         private final ProduceResponseData message = new ProduceResponseData();
         private final AtomicInteger missing = new AtomicInteger(1); // The handler counts as one until it returns.
         private volatile boolean hasFailed; // volatile: set by any thread that completes a batch, read by the last one
@@ -128,6 +133,7 @@ public final class Produce implements Handler<ProduceRequestData> {
         Response(Call call, ProduceRequestData request) {
             this.call = call;
             this.appender = call.connection().appender();
+            this.transactionalId = request.transactionalId();
             this.acks = switch (request.acks()) {
                 case 0 -> Acks.ACKS_NONE;
                 case 1 -> Acks.ACKS_LEADER;
@@ -160,6 +166,7 @@ public final class Produce implements Handler<ProduceRequestData> {
         private final TopicAccess topic;
         private final PartitionProduceResponse result;
         private @Nullable Sequenced sequenced;
+        private boolean isTransactional;
 
         PendingBatch(Response response, TopicAccess topic, int partition) {
             this.response = response;
@@ -182,6 +189,8 @@ public final class Produce implements Handler<ProduceRequestData> {
                 sequenced = sequenced(batch);
                 short version = response.call.version();
                 int size = batch.readableBytes();
+                isTransactional = size >= DefaultRecordBatch.RECORD_BATCH_OVERHEAD
+                        && (batch.getShort(batch.readerIndex() + ATTRIBUTES_AT) & TRANSACTIONAL_BIT) != 0;
                 ByteBuf copy = response.call
                         .connection()
                         .network()
@@ -191,11 +200,15 @@ public final class Produce implements Handler<ProduceRequestData> {
                 // P39: duplicates are recognized only among committed batches, so an idempotent batch waits for the
                 // ISR.
                 Acks acks = sequenced == null ? response.acks : Acks.ACKS_ALL;
+                var options = new AppendOptions(
+                        version <= LAST_LEGACY_VERSION, sequenced != null && sequenced.resumes(version));
                 response.appender.append(
                         topic,
                         new ProduceBatch(0, topic.id(), result.index(), 0, acks, response.timeoutMs, copy),
-                        new AppendOptions(
-                                version <= LAST_LEGACY_VERSION, sequenced != null && sequenced.resumes(version)),
+                        isTransactional
+                                ? options.inTransaction(
+                                        response.transactionalId, version >= TransactionErrors.FIRST_PRODUCE_OF_V2)
+                                : options,
                         this);
             }
         }
@@ -253,6 +266,8 @@ public final class Produce implements Handler<ProduceRequestData> {
                 fail(Errors.NOT_ENOUGH_REPLICAS, error.getMessage() + "; retry from the oldest unacknowledged batch");
             } else if (reason == ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION && !topic.exists()) {
                 fail(Errors.UNKNOWN_TOPIC_OR_PARTITION, error.getMessage()); // Kafka does not validate the name here.
+            } else if (isTransactional) {
+                fail(TransactionErrors.ofBatch(error, response.call.version()), Codes.sentence(error));
             } else {
                 fail(Codes.notStored(reason), error.getMessage());
             }

@@ -9,6 +9,7 @@ import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicConfigKey;
 import io.varve.metadata.topic.TopicLimits;
 import io.varve.proto.v1.ConfigValue;
+import io.varve.transaction.machine.TransactionSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -71,6 +72,7 @@ final class BrokerConfigValues {
         alias("broker.rack", "node.rack", ConfigType.STRING);
         alias("log.dirs", "storage.directories", ConfigType.STRING);
         alias("log.retention.check.interval.ms", "retention.check.interval.ms", ConfigType.LONG);
+        alias("transaction.max.timeout.ms", "transaction.max.timeout.ms", ConfigType.INT);
         add(AUTO_CREATE, "false", ConfigType.BOOLEAN, false); // A node of the previous release lacks the setting.
         alias(AUTO_CREATE, AUTO_CREATE, ConfigType.BOOLEAN);
     }
@@ -95,6 +97,17 @@ final class BrokerConfigValues {
         add("default.replication.factor", replicationFactor, ConfigType.INT, false);
         add("offsets.topic.num.partitions", GroupSettings.PARTITIONS, ConfigType.INT, false);
         add("offsets.topic.replication.factor", offsetsReplicas, ConfigType.SHORT, false);
+        int transactionReplicas = image.topic(TransactionSettings.TOPIC.name())
+                .map(TopicImage::replicationFactor)
+                .orElse(replicationFactor);
+        add("transaction.state.log.num.partitions", TransactionSettings.TOPIC.shards(), ConfigType.INT, false);
+        add("transaction.state.log.replication.factor", transactionReplicas, ConfigType.SHORT, false);
+        add("transaction.partition.verification.enable", true, ConfigType.BOOLEAN, false);
+        add(
+                "transactional.id.expiration.ms",
+                TransactionSettings.DEFAULT.idExpiry().toMillis(),
+                ConfigType.INT,
+                false);
         add("delete.topic.enable", true, ConfigType.BOOLEAN, false);
         add("log.cleaner.enable", true, ConfigType.BOOLEAN, false);
     }

@@ -1,18 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.wire;
 
+import io.varve.metadata.image.FeatureRange;
+import java.util.function.IntSupplier;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersionCollection;
+import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
+import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 
-/** What clients ask first: which requests are understood here. */
+/** Tells a client which requests this node serves, and which version of the transaction protocol the cluster uses. */
 public final class ApiVersions implements Handler<ApiVersionsRequestData> {
-    private final Apis apis;
+    private static final String TRANSACTION_VERSION = "transaction.version";
+    private static final short V2 = 2;
 
-    public ApiVersions(Apis apis) {
+    /** Older clients cannot parse a supported feature whose lowest level is 0. */
+    private static final short FIRST_VERSION_WITH_LEVEL_ZERO = 4;
+
+    private final Apis apis;
+    private final IntSupplier featureLevel;
+
+    public ApiVersions(Apis apis, IntSupplier featureLevel) {
+        this.featureLevel = featureLevel;
         this.apis = apis;
     }
 
@@ -33,6 +45,20 @@ public final class ApiVersions implements Handler<ApiVersionsRequestData> {
                     "client software \"%s\", version \"%s\": only letters, digits, - and . are allowed"
                             .formatted(request.clientSoftwareName(), request.clientSoftwareVersion()));
         }
-        call.answer(answer(apis));
+        ApiVersionsResponseData response = answer(apis);
+        if (call.version() >= FIRST_VERSION_WITH_LEVEL_ZERO) {
+            response.supportedFeatures()
+                    .add(new SupportedFeatureKey().setName(TRANSACTION_VERSION).setMaxVersion(V2));
+        }
+        int level = featureLevel.getAsInt();
+        if (level >= FeatureRange.TRANSACTIONS) { // T24
+            response.setFinalizedFeaturesEpoch(level)
+                    .finalizedFeatures()
+                    .add(new FinalizedFeatureKey()
+                            .setName(TRANSACTION_VERSION)
+                            .setMinVersionLevel(V2)
+                            .setMaxVersionLevel(V2));
+        }
+        call.answer(response);
     }
 }

@@ -53,7 +53,7 @@ class KafkaConnectionTest {
     void connect(@TempDir Path path) throws IOException {
         node = new TestDataPlane(path);
         Apis apis = new Apis();
-        apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis))
+        apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis, () -> 1))
                 .serve(ApiKeys.PRODUCE, 0, 13, (call, request) -> begun.add(call))
                 .serve(ApiKeys.HEARTBEAT, 0, 4, (call, request) -> begun.add(call));
         server = FrameServer.start(

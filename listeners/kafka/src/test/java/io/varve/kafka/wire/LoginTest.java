@@ -74,7 +74,7 @@ class LoginTest {
         node = new TestDataPlane(path);
         Apis apis = new Apis();
         KafkaConnection.serveLogin(apis);
-        apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis))
+        apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis, () -> 1))
                 .serve(ApiKeys.HEARTBEAT, 0, 4, (call, request) -> {
                     served.add(call.caller().principal());
                     call.answer(new HeartbeatResponseData());
