@@ -29,6 +29,7 @@ final class LoopLog implements ReplicaLog {
     private final ProducerSnapshotter snapshots;
     private final BooleanSupplier hasOtherCopy;
     private final Runnable afterCompletion;
+    private boolean tailHasTransactions;
 
     /** @param afterCompletion runs after each completion, in the same event */
     LoopLog(
@@ -55,6 +56,7 @@ final class LoopLog implements ReplicaLog {
         long baseOffset = chunk.baseOffset();
         int sizeBytes = chunk.sizeBytes();
         runtime.probe().staging(log.id(), chunk);
+        tailHasTransactions |= chunk.isTransactional();
         tail.add(chunk); // before: the log may give back the last reference at any time
         boolean staged = false;
         try {
@@ -256,6 +258,11 @@ final class LoopLog implements ReplicaLog {
 
     @Override
     public void replayProducers(ProducersDone done) {
+        if (tailHasTransactions) { // A replay finds no range for aborted batches that compaction removed from the files
+                                   // (I33).
+            tail.clear();
+            tailHasTransactions = false;
+        }
         long nowMillis = loop.nowMillis();
         boolean checked = hasOtherCopy.getAsBoolean();
         var unused = CompletableFuture.supplyAsync(() -> replay(nowMillis, checked), runtime.coldReads())

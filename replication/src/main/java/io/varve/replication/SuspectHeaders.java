@@ -45,6 +45,9 @@ final class SuspectHeaders {
         long nextSequence =
                 transactional && sequence == BatchHeader.NO_SEQUENCE ? sequence : sequence + nextOffset - lastOffset;
         Last before = producers.put(producer, new Last(lastOffset, epoch, nextSequence, transactional));
+        if (transactional && BatchHeader.recordCount(headers, at) <= 0) { // It would open no transaction.
+            doubted.add(lastOffset);
+        }
         if (before == null) {
             doubted.add(lastOffset);
         } else if (before.epoch() != epoch

@@ -4,8 +4,12 @@ package io.varve.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.record.BatchHeader;
+import io.varve.replication.producer.AbortedRanges;
 import io.varve.replication.producer.ProducerStates;
+import io.varve.replication.producer.Transactions;
+import io.varve.storage.AbortedRange;
 import io.varve.storage.Chunk;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
@@ -16,6 +20,8 @@ import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -120,6 +126,82 @@ class ProducerReplayTest {
         assertThat(keeper.isWorthwhile()).isFalse();
         keeper.cut(log.truncateTo(19).join());
         assertThat(keeper.isWorthwhile()).isTrue();
+    }
+
+    @Test
+    void shouldFindEveryWrongBitOfAHeaderThatWouldChangeATransaction() throws Exception { // T17
+        List<Long> positions = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            positions.add(log.sizeBytes());
+            stage(TestBatches.transactional(9, i, 0, 1));
+            positions.add(log.sizeBytes());
+            stage(TestBatches.marker(9, i + 1, false, 1));
+        }
+        Path segment = FOLDER.resolve("0".repeat(20) + ".log");
+        ProducerStates right = ProducerReplay.of(log, "t-0", 0, true);
+
+        for (long bit = 8 * (positions.get(2) + BatchHeader.ATTRIBUTES_AT); bit < 8 * positions.get(4); bit++) {
+            files.flipBit(segment, bit);
+            try {
+                assertThat(ProducerReplay.of(log, "t-0", 0, true).sameAs(right))
+                        .as("with bit %d", bit)
+                        .isTrue();
+            } catch (LogException e) {
+                assertThat(e.kind()).isEqualTo(LogException.Kind.DAMAGED);
+            }
+            files.flipBit(segment, bit);
+        }
+    }
+
+    @Test
+    void shouldShipOpenTransactionsButNoAbortedRangesToAFollowerThatIsReset() throws Exception { // T18
+        stage(
+                TestBatches.transactional(8, 0, 0, 1),
+                TestBatches.transactional(9, 0, 0, 1),
+                TestBatches.marker(9, 0, false, 1),
+                TestBatches.of(1));
+        moveStart(21);
+
+        LogStarts.Point start = LogStarts.at(log, "t-0", 0, UnpooledByteBufAllocator.DEFAULT, 0, true);
+
+        Transactions shipped = ProducerStates.decode(start.producers()).transactions();
+        assertThat(shipped.undecided(21)).containsExactly(new OpenTransactions.Open(8, (short) 0, 18, 0));
+        assertThat(shipped.aborted().isEmpty()).isTrue();
+    }
+
+    @Test
+    void shouldFindTheRangesBelowALogStartThatWasPreparedButNeverMoved() throws Exception { // T18
+        stage(TestBatches.transactional(9, 0, 0, 1), TestBatches.marker(9, 0, false, 1), TestBatches.of(1));
+        LogStarts.keepProducers(log, "t-0", 20, 0, true);
+
+        List<AbortedRanges.File> listed = ProducerReplay.of(log, "t-0", 0, true)
+                .transactions()
+                .aborted()
+                .view()
+                .files(18, 19);
+
+        assertThat(listed).hasSize(1);
+        assertThat(ProducerReplay.aborted(log, "t-0", listed.get(0))).containsExactly(new AbortedRange(9, 18, 19));
+    }
+
+    @Test
+    void shouldReopenATransactionWhoseMarkerWasTruncated() throws Exception { // T17
+        stage(TestBatches.transactional(9, 0, 0, 1), TestBatches.marker(9, 0, false, 1));
+        log.writeProducerSnapshot(20, ProducerReplay.of(log, "t-0", 0, true).encode());
+        log.truncateTo(19).join();
+
+        Transactions transactions = ProducerReplay.of(log, "t-0", 0, true).transactions();
+
+        assertThat(transactions.lastStableOffset(19)).isEqualTo(18);
+        assertThat(transactions.aborted().isEmpty()).isTrue();
+    }
+
+    private void stage(Chunk... batches) {
+        for (Chunk batch : batches) {
+            batch.assign(log.stagedEndOffset(), 1);
+            log.stage(batch);
+        }
+        log.flush().join();
     }
 
     private void moveStart(long offset) throws LogException {

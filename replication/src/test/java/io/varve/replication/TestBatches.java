@@ -6,6 +6,7 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
+import io.varve.record.TransactionMarker;
 import io.varve.storage.Chunk;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -21,6 +22,20 @@ public final class TestBatches {
 
     public static Chunk idempotent(long producerId, int producerEpoch, int baseSequence, int records) {
         return Chunk.of(buffer(producerId, producerEpoch, baseSequence, records, 10, 1_000));
+    }
+
+    public static Chunk transactional(long producerId, int producerEpoch, int baseSequence, int records) {
+        ByteBuf buffer = buffer(producerId, producerEpoch, baseSequence, records, 10, 2_000);
+        BatchHeader.setProducer(buffer.nioBuffer(), 0, producerId, (short) producerEpoch, baseSequence, true);
+        return Chunk.of(buffer);
+    }
+
+    public static Chunk marker(long producerId, int producerEpoch, boolean commit, int coordinatorEpoch) {
+        ByteBuffer batch =
+                new TransactionMarker(producerId, (short) producerEpoch, commit, coordinatorEpoch).encode(2_000);
+        return Chunk.of(PooledByteBufAllocator.DEFAULT
+                .directBuffer(batch.remaining(), batch.remaining())
+                .writeBytes(batch));
     }
 
     /** One record of producer 5. */
