@@ -4,6 +4,8 @@ package io.varve.node.upkeep;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.partition.HostedPartition;
 import io.varve.node.partition.PartitionTable;
+import io.varve.replication.Partition;
+import io.varve.replication.StableLog;
 import io.varve.storage.CompactionPass;
 import io.varve.storage.CompactionReport;
 import io.varve.storage.CompactionRequest;
@@ -11,8 +13,10 @@ import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -29,8 +33,11 @@ public final class Compactor {
     private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
     private static final long MOST_STEP_BYTES = 1 << 20;
     private static final long STEPS_PER_SECOND = 10;
-    /** While a finished segment waits for the log's writes to be let in. */
+    /** The pause while a finished segment waits for the log's writes, or a question for the partition's loop. */
     private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** How long a partition's loop may take to answer. A loop that has stopped never does. */
+    private static final long ANSWER_SECONDS = 30;
 
     private final CompactionConfig config;
     private final PartitionTable partitions;
@@ -96,9 +103,8 @@ public final class Compactor {
     }
 
     private void compact(HostedPartition hosted) throws LogException, InterruptedException {
-        CompactionRequest request =
-                new CompactionRequest(clock.millis(), hosted.partition().highWatermark(), config.keyMapBytes());
-        Optional<CompactionPass> due = hosted.log().compaction(request);
+        long previousEndOffset = hosted.log().compactedEndOffset();
+        Optional<CompactionPass> due = request(hosted).flatMap(hosted.log()::compaction);
         if (due.isEmpty()) {
             return;
         }
@@ -112,8 +118,40 @@ public final class Compactor {
                     return;
                 }
             }
+            // T18: a reader that has read aborted records just before this pass removed them still needs their ranges.
+            hosted.partition().abortedRecordsRemoved(previousEndOffset);
             tell(hosted, pass.report());
         }
+    }
+
+    /** Returns empty if no pass is due, or if the replica cannot tell its last stable offset now. */
+    private Optional<CompactionRequest> request(HostedPartition hosted) throws InterruptedException {
+        // It is read first, so that the producer of every batch below it is among the ids unless it has expired.
+        long highWatermark = hosted.partition().highWatermark();
+        if (!hosted.log().isCompactionDue(clock.millis(), highWatermark)) {
+            return Optional.empty();
+        }
+        return stableLog(hosted.partition()).map(stable -> {
+            long[] producerIds = stable.producerIds();
+            Arrays.sort(producerIds);
+            return new CompactionRequest(
+                    clock.millis(),
+                    highWatermark,
+                    stable.lastStableOffset(),
+                    id -> Arrays.binarySearch(producerIds, id) >= 0,
+                    config.keyMapBytes());
+        });
+    }
+
+    private Optional<StableLog> stableLog(Partition partition) throws InterruptedException {
+        CompletableFuture<Optional<StableLog>> answer =
+                partition.stableLog().completeOnTimeout(Optional.empty(), ANSWER_SECONDS, TimeUnit.SECONDS);
+        while (!answer.isDone()) {
+            if (stopped.await(WAIT_NANOS, TimeUnit.NANOSECONDS)) {
+                return Optional.empty();
+            }
+        }
+        return answer.join();
     }
 
     private static void tell(HostedPartition hosted, CompactionReport report) {
@@ -126,8 +164,8 @@ public final class Compactor {
                 report.sizeBytesAfter(),
                 report.complete()
                         ? ""
-                        : "; compaction.key.map.bytes has room for " + report.keys()
-                                + " keys, so another pass follows");
+                        : "; the pass ended after " + report.keys()
+                                + " keys, at the limit of compaction.key.map.bytes or at an undecided transaction, so another pass follows");
         if (report.records().withoutKey() > 0) {
             LOG.warn(
                     "partition {}: {} records below offset {} have no key, so compaction never removes them;"

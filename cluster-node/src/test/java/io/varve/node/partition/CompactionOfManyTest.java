@@ -31,7 +31,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -100,12 +99,12 @@ class CompactionOfManyTest {
     private PartitionLog compacted(PartitionLog log) {
         return (PartitionLog) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {PartitionLog.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("compaction")) {
+                    if (method.getName().equals("isCompactionDue")) {
                         asked.merge(log.id().partition(), 1, Integer::sum);
                         if (codecMissing.get()) {
                             throw new NoClassDefFoundError("com/github/luben/zstd/Zstd");
                         }
-                        return Optional.empty();
+                        return false;
                     }
                     try {
                         return method.invoke(log, arguments);
