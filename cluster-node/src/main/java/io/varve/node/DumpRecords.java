@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "dump-records",
         description = "Print the records in a node's files, including uncommitted ones, as one JSON object per"
-                + " line. The output can be piped to varve produce -f jsonl. Stop the node first. Exits with 1"
+                + " line. Records of aborted transactions are omitted. The output can be piped to varve produce -f jsonl. Stop the node first. Exits with 1"
                 + " if damaged records were skipped, and with 3 if a path or the topic does not exist.",
         footerHeading = "%nExamples:%n",
         footer = {
@@ -53,13 +53,20 @@ final class DumpRecords implements Callable<Integer> {
             description = "The name or id of the topic to print, as varve debug list-topics shows it.")
     private @Nullable String topic;
 
+    @Option(
+            names = "--transactions",
+            description =
+                    "Also print aborted records and transaction markers, and add the producer id and the outcome to"
+                            + " each transactional record. This output cannot be piped to varve produce.")
+    private boolean showsTransactions;
+
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
 
     @Override
     public Integer call() throws StartFailure, DebugFailure, IOException {
-        RecordDump dump = new RecordDump(spec.commandLine().getOut());
+        RecordDump dump = new RecordDump(spec.commandLine().getOut(), showsTransactions);
         List<String> lost = new ArrayList<>();
         if (topic == null) {
             requireLogs();
@@ -71,6 +78,7 @@ final class DumpRecords implements Callable<Integer> {
             noteMissingPartitions(found);
             lost.addAll(new TopicDump(dump).print(found));
         }
+        noteTransactions(dump);
         if (dump.damagedBatches() > 0) {
             lost.add(dump.damagedBatches() + " damaged batches were skipped");
         }
@@ -81,6 +89,19 @@ final class DumpRecords implements Callable<Integer> {
                     "all other records were printed; varve debug dump-segment FILE shows the damaged batches of a segment");
         }
         return 0;
+    }
+
+    private void noteTransactions(RecordDump dump) {
+        PrintWriter err = spec.commandLine().getErr();
+        if (!showsTransactions && dump.abortedRecords() > 0) {
+            err.println("note: records of aborted transactions were omitted (" + dump.abortedRecords()
+                    + "); --transactions prints them");
+        }
+        if (!showsTransactions && dump.openRecords() > 0) {
+            err.println("note: records of transactions that have no marker in these files were printed ("
+                    + dump.openRecords() + "); --transactions labels them as open");
+        }
+        err.flush();
     }
 
     private void requireLogs() throws StartFailure, DebugFailure {

@@ -3,6 +3,8 @@ package io.varve.node.debug;
 
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
+import io.varve.record.InvalidBatchException;
+import io.varve.record.TransactionMarker;
 import io.varve.storage.SegmentDump;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -35,9 +37,26 @@ public record DumpedBatch(Map<String, Object> fields, boolean damaged) {
             fields.put("producerId", BatchHeader.producerId(header, 0));
             fields.put("producerEpoch", BatchHeader.producerEpoch(header, 0));
             fields.put("baseSequence", BatchHeader.baseSequence(header, 0));
+            fields.put("transactional", BatchHeader.isTransactional(header, 0));
+        }
+        if (batch.problem().isEmpty()) {
+            putMarker(fields, header);
         }
         fields.put("status", batch.problem().orElse("ok"));
         return new DumpedBatch(fields, batch.problem().isPresent() && !isZero(header));
+    }
+
+    private static void putMarker(Map<String, Object> fields, ByteBuffer batch) {
+        try {
+            TransactionMarker marker = TransactionMarker.decode(batch, 0);
+            if (marker != null) {
+                fields.put("marker", marker.commit() ? "commit" : "abort");
+                fields.put("coordinatorEpoch", marker.coordinatorEpoch());
+                fields.put("deleteHorizon", time(TransactionMarker.deleteHorizonMillis(batch, 0)));
+            }
+        } catch (InvalidBatchException otherControlRecord) {
+            fields.put("marker", "unknown");
+        }
     }
 
     private static boolean hasBelievableLength(SegmentDump.Batch batch) {

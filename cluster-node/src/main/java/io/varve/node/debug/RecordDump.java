@@ -10,14 +10,13 @@ import io.varve.record.BatchReader;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
 import io.varve.record.RecordHeader;
-import io.varve.storage.LogException;
+import io.varve.record.TransactionMarker;
 import io.varve.storage.LogId;
-import io.varve.storage.SegmentDump;
-import io.varve.storage.file.RealFiles;
+import io.varve.storage.TransactionOutcomes;
+import io.varve.storage.directory.DirectoryDump;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -29,10 +28,23 @@ import org.jspecify.annotations.Nullable;
 /** Prints the records in files of a log, one JSON object per line. Only reads. Confined to one thread. */
 public final class RecordDump {
     private static final int MAX_DECOMPRESSED_BYTES = 1 << 30;
+    private static final String ABORTED = "aborted";
+    private static final String OPEN = "open";
 
     private final PrintWriter out;
     private final JsonGenerator json;
+    private final boolean showsTransactions;
     private long damagedBatches;
+    private long abortedRecords;
+    private long openRecords;
+
+    /** The outcomes in the log that is being printed. They are determined at its first transactional batch. */
+    private @Nullable TransactionOutcomes outcomes;
+
+    /** The batches of one log. They are read a second time if the log contains transactions. */
+    interface Source {
+        void read(DirectoryDump.Visitor visitor) throws IOException;
+    }
 
     /**
      * Where records come from.
@@ -49,7 +61,9 @@ public final class RecordDump {
         private static final long serialVersionUID = 1L;
     }
 
-    public RecordDump(PrintWriter out) throws IOException {
+    /** @param showsTransactions whether aborted records, markers and each record's transaction are printed */
+    public RecordDump(PrintWriter out, boolean showsTransactions) throws IOException {
+        this.showsTransactions = showsTransactions;
         this.out = out;
         json = JsonFactory.builder()
                 .disable(StreamWriteFeature.FLUSH_PASSED_TO_STREAM)
@@ -63,20 +77,28 @@ public final class RecordDump {
         return damagedBatches;
     }
 
+    /** Returns the number of records of aborted transactions that were found. */
+    public long abortedRecords() {
+        return abortedRecords;
+    }
+
+    /** Returns the number of printed records whose transaction has no marker in the files. */
+    public long openRecords() {
+        return openRecords;
+    }
+
     /** All segments of a partition's directory in the order of their offsets; a file is a segment. */
-    public void print(Path path) throws IOException, LogException {
-        for (Path segment : Files.isDirectory(path) ? segments(path) : List.of(path)) {
-            try (FileChannel bytes = FileChannel.open(segment)) {
-                String folder = partitionOf(segment);
-                Origin log = new Origin(
+    public void print(Path path) throws IOException {
+        String folder = folderOf(path);
+        SegmentFiles files = new SegmentFiles(path);
+        print(
+                new Origin(
                         folder,
                         null,
-                        StoredLog.idOf(folder).map(LogId::partition).orElse(null));
-                SegmentDump.read(new RealFiles(), segment, batch -> print(log, bytes, batch));
-            } catch (Unreadable e) {
-                throw e.why;
-            }
-        }
+                        StoredLog.idOf(folder).map(LogId::partition).orElse(null)),
+                files,
+                0);
+        damagedBatches += files.damagedBatches();
     }
 
     /** Names are first offsets with leading zeros. */
@@ -88,37 +110,47 @@ public final class RecordDump {
         }
     }
 
-    private static String partitionOf(Path segment) {
-        Path directory = segment.toAbsolutePath().normalize().getParent();
+    private static String folderOf(Path path) {
+        Path absolute = path.toAbsolutePath().normalize();
+        Path directory = Files.isDirectory(path) ? absolute : absolute.getParent();
         return directory == null || directory.getFileName() == null
                 ? ""
                 : directory.getFileName().toString();
     }
 
-    private void print(Origin log, FileChannel bytes, SegmentDump.Batch batch) {
-        if (batch.problem().isPresent()) {
-            damagedBatches += DumpedBatch.of(batch).damaged() ? 1 : 0;
-            return;
-        }
-        try {
-            ByteBuffer whole = ByteBuffer.allocate((int) batch.sizeBytes());
-            while (whole.hasRemaining() && bytes.read(whole, batch.position() + whole.position()) > 0) {
-                continue;
-            }
-            print(log, whole.flip(), 0);
-        } catch (IOException e) {
-            throw new Unreadable(e);
-        }
+    /** Prints the records of one log from an offset on. */
+    void print(Origin origin, Source log, long startOffset) throws IOException {
+        outcomes = null;
+        log.read(batch -> print(origin, batch, startOffset, outcome(log, batch)));
     }
 
-    /** Prints the records of one batch from an offset on. */
-    void print(Origin origin, ByteBuffer batch, long startOffset) throws IOException {
+    /** Returns null for a batch that is not a transaction's data. */
+    private @Nullable String outcome(Source log, ByteBuffer batch) throws IOException {
+        if (!BatchHeader.isTransactional(batch, 0) || BatchHeader.isControl(batch, 0)) {
+            return null;
+        }
+        if (outcomes == null) {
+            TransactionOutcomes found = new TransactionOutcomes(0, Long.MAX_VALUE, Long.MAX_VALUE);
+            log.read(each -> found.note(each, 0));
+            outcomes = found;
+        }
+        return outcomes.isAborted(batch, 0) ? ABORTED : outcomes.isOpen(batch, 0) ? OPEN : "committed";
+    }
+
+    private void print(Origin origin, ByteBuffer batch, long startOffset, @Nullable String outcome) throws IOException {
         try {
-            BatchReader records = BatchReader.of(batch, MAX_DECOMPRESSED_BYTES);
+            BatchReader records = showsTransactions
+                    ? BatchReader.withControl(batch, MAX_DECOMPRESSED_BYTES)
+                    : BatchReader.of(batch, MAX_DECOMPRESSED_BYTES);
             while (records.hasNext()) {
                 LogRecord record = records.next();
-                if (record.offset() >= startOffset) {
-                    print(origin, BatchHeader.partitionLeaderEpoch(batch, 0), record);
+                if (record.offset() < startOffset) {
+                    continue;
+                }
+                abortedRecords += ABORTED.equals(outcome) ? 1 : 0;
+                openRecords += OPEN.equals(outcome) ? 1 : 0;
+                if (showsTransactions || !ABORTED.equals(outcome)) {
+                    print(origin, batch, record, outcome);
                 }
             }
         } catch (InvalidBatchException e) {
@@ -131,14 +163,20 @@ public final class RecordDump {
     }
 
     /** The fields of earlier releases come first, in their order. */
-    private void print(Origin origin, int leaderEpoch, LogRecord record) throws IOException {
+    private void print(Origin origin, ByteBuffer batch, LogRecord record, @Nullable String outcome) throws IOException {
+        TransactionMarker marker = TransactionMarker.decode(batch, 0);
         json.writeStartObject();
         json.writeStringField("log", origin.log());
         json.writeNumberField("offset", record.offset());
-        json.writeNumberField("leaderEpoch", leaderEpoch);
+        json.writeNumberField("leaderEpoch", BatchHeader.partitionLeaderEpoch(batch, 0));
         json.writeNumberField("timestampMs", record.timestampMs());
-        bytes("key", record.key());
-        bytes("value", record.value());
+        if (marker == null) {
+            bytes("key", record.key());
+            bytes("value", record.value());
+        } else {
+            json.writeStringField("marker", marker.commit() ? "commit" : "abort");
+            json.writeNumberField("producerId", marker.producerId());
+        }
         if (origin.topic() != null) {
             json.writeStringField("topic", origin.topic());
         }
@@ -153,6 +191,10 @@ public final class RecordDump {
             json.writeEndObject();
         }
         json.writeEndArray();
+        if (showsTransactions && outcome != null) {
+            json.writeNumberField("producerId", BatchHeader.producerId(batch, 0));
+            json.writeStringField("transaction", outcome);
+        }
         json.writeEndObject();
         json.writeRaw('\n');
     }
@@ -172,18 +214,6 @@ public final class RecordDump {
             byte[] copy = new byte[content.remaining()];
             content.duplicate().get(copy);
             json.writeBinaryField(name + "Base64", copy);
-        }
-    }
-
-    /** Carries a failure to write or read through a visitor. */
-    private static final class Unreadable extends RuntimeException {
-        private static final long serialVersionUID = 1L;
-
-        private final transient IOException why;
-
-        private Unreadable(IOException why) {
-            super(why);
-            this.why = why;
         }
     }
 }

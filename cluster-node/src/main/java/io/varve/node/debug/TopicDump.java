@@ -9,8 +9,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** Prints one topic from the storage directories of one or more nodes, each partition once. Only reads. <i>Confined to one thread.</i> */
 public final class TopicDump {
@@ -41,11 +43,13 @@ public final class TopicDump {
             DirectoryDump directory = directory(log);
             var origin =
                     new RecordDump.Origin(log.id().toString(), name, log.id().partition());
-            long startOffset = directory.logStartOffset(log.id());
-            directory
-                    .read(log.id(), log.folder(), batch -> records.print(origin, batch, startOffset))
-                    .forEach(range -> lost.add("partition %d: %s could not be read from %s"
-                            .formatted(log.id().partition(), range, log.folder())));
+            Set<String> unreadable = new LinkedHashSet<>();
+            records.print(
+                    origin,
+                    visitor -> unreadable.addAll(directory.read(log.id(), log.folder(), visitor)),
+                    directory.logStartOffset(log.id()));
+            unreadable.forEach(range -> lost.add("partition %d: %s could not be read from %s"
+                    .formatted(log.id().partition(), range, log.folder())));
         }
         return lost;
     }
