@@ -11,6 +11,9 @@ import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.Transactions;
 import io.varve.storage.AbortedRange;
 import io.varve.storage.Chunk;
+import io.varve.storage.CompactionPass;
+import io.varve.storage.CompactionRequest;
+import io.varve.storage.CompactionSettings;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.DirectorySettings;
@@ -194,6 +197,30 @@ class ProducerReplayTest {
 
         assertThat(transactions.lastStableOffset(19)).isEqualTo(18);
         assertThat(transactions.aborted().isEmpty()).isTrue();
+    }
+
+    @Test
+    void shouldNotKeepOpenATransactionOfAnOldSnapshotWhoseMarkerCompactionRemoved() throws Exception { // T20
+        log.configure(LogSettings.DEFAULT.withCompaction(new CompactionSettings(true, 0, 0, Long.MAX_VALUE, 0)));
+        stage(TestBatches.transactional(9, 0, 0, 1));
+        log.writeProducerSnapshot(19, ProducerReplay.of(log, "t-0", 0, true).encode());
+        stage(TestBatches.marker(9, 0, false, 1));
+        for (int pass = 1; pass <= 3; pass++) {
+            stage(TestBatches.of(1));
+            log.roll().join();
+            long end = log.writtenEndOffset();
+            long now = pass * 10_000L;
+            CompactionRequest request =
+                    new CompactionRequest(now, end, end, id -> false, CompactionRequest.KEY_MAP_BYTES_MIN);
+            try (CompactionPass running = log.compaction(request).orElseThrow()) {
+                while (!running.isDone()) {
+                    running.step(1 << 20, now);
+                }
+            }
+        }
+        assertThat(log.tombstoneHorizon()).as("the marker is gone").isGreaterThan(19);
+
+        assertThat(ProducerReplay.of(log, "t-0", 0, true).openTransaction(9)).isNull();
     }
 
     private void stage(Chunk... batches) {

@@ -9,10 +9,12 @@ import io.varve.replication.AppendResult;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.TimestampBounds;
+import io.varve.replication.producer.ProducerStates;
+import io.varve.replication.producer.SequenceVerdict;
 import io.varve.storage.Chunk;
 import org.jspecify.annotations.Nullable;
 
-/** The checks of an append that do not depend on its producer's past. <i>Confined to the partition loop.</i> */
+/** The checks of an append that do not depend on transactions. <i>Confined to the partition loop.</i> */
 final class AppendChecks {
     private final LedEpoch epoch;
     private final InFlight uncommitted;
@@ -96,6 +98,16 @@ final class AppendChecks {
         return problem == null
                 ? null
                 : new AppendResult.Rejected(RejectReason.INVALID_TIMESTAMP, epoch.says(problem), timestamp);
+    }
+
+    static SequenceVerdict sequenceOf(Append append, ProducerStates producers) {
+        Chunk chunk = append.chunk();
+        boolean hasNoSequence = chunk.isTransactional() && chunk.baseSequence() == BatchHeader.NO_SEQUENCE; // T21
+        boolean resumes =
+                append.resumesSequence() && !producers.knows(chunk.producerId(), chunk.producerEpoch()); // P40
+        return hasNoSequence || resumes
+                ? SequenceVerdict.NEXT
+                : producers.check(chunk.producerId(), chunk.producerEpoch(), chunk.baseSequence(), chunk.recordCount());
     }
 
     /** Answers a conditional append whose expected offset is not the log end offset (T25), and releases its chunk. */

@@ -27,6 +27,7 @@ final class HeldAppends {
     private static final int QUESTIONS_MAX = 4;
 
     private static final int REFUSALS_MAX = 64;
+    private static final CoordinatorPosition LATEST = new CoordinatorPosition(Integer.MAX_VALUE, Long.MAX_VALUE);
     private static final Set<RejectReason> RETRIABLE = EnumSet.of(
             RejectReason.COORDINATOR_NOT_AVAILABLE,
             RejectReason.CONCURRENT_TRANSACTIONS,
@@ -48,6 +49,9 @@ final class HeldAppends {
         final CoordinatorCheck check;
         final ArrayDeque<Append> appends = new ArrayDeque<>(2);
         int questions;
+        /** The latest decision among the markers that were appended since the question was asked. */
+        @Nullable
+        CoordinatorPosition decision;
 
         Hold(long producerId, CoordinatorCheck check) {
             this.producerId = producerId;
@@ -111,11 +115,19 @@ final class HeldAppends {
         ask(hold);
     }
 
+    /** Notes an appended marker. An operator's has no decision, and may end any transaction. */
+    void markerAppended(long producerId, @Nullable CoordinatorPosition decision) {
+        Hold hold = holds.get(producerId);
+        CoordinatorPosition position = decision == null ? LATEST : decision;
+        if (hold != null && (hold.decision == null || hold.decision.isBefore(position))) {
+            hold.decision = position;
+        }
+    }
+
     private void ask(Hold hold) {
         hold.questions++;
-        long markerBefore = producers.lastMarkerOffset(hold.producerId);
-        Consumer<CoordinatorCheck.Verdict> callback =
-                verdict -> epoch.post(() -> answered(hold, markerBefore, verdict));
+        hold.decision = null;
+        Consumer<CoordinatorCheck.Verdict> callback = verdict -> epoch.post(() -> answered(hold, verdict));
         try {
             hold.check.ask(callback);
         } catch (RuntimeException e) { // One producer's request must not stop the replica.
@@ -124,7 +136,7 @@ final class HeldAppends {
         }
     }
 
-    private void answered(Hold hold, long markerBefore, CoordinatorCheck.Verdict verdict) {
+    private void answered(Hold hold, CoordinatorCheck.Verdict verdict) {
         if (holds.get(hold.producerId) != hold) {
             return; // It timed out, or the epoch has ended.
         }
@@ -133,7 +145,8 @@ final class HeldAppends {
             return;
         }
         CoordinatorPosition position = ((CoordinatorCheck.Admitted) verdict).position();
-        boolean mayHaveEnded = producers.lastMarkerOffset(hold.producerId) != markerBefore; // T10
+        // T10: a marker that was decided before the admission belongs to an earlier transaction.
+        boolean mayHaveEnded = hold.decision != null && !hold.decision.isBefore(position);
         boolean isDeposed = position.epoch() < producers.coordinatorEpoch(hold.producerId); // T10
         if (!mayHaveEnded && !isDeposed) {
             finish(hold, position, null);

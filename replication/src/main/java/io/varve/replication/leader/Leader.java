@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.leader;
 
-import io.varve.record.BatchHeader;
 import io.varve.record.CoordinatorPosition;
 import io.varve.record.TransactionMarker;
 import io.varve.replication.AckLevel;
@@ -201,6 +200,7 @@ public final class Leader {
             append.reject(fenced.reason(), says(fenced.message()));
         } else {
             assignAndStage(append, nowMillis);
+            held().markerAppended(marker.producerId(), decision);
         }
     }
 
@@ -217,7 +217,7 @@ public final class Leader {
             return refusal;
         }
         Chunk chunk = append.chunk();
-        SequenceVerdict verdict = sequenceOf(append);
+        SequenceVerdict verdict = AppendChecks.sequenceOf(append, producers);
         if (verdict instanceof SequenceVerdict.Duplicate duplicate) { // one that was taken before is not judged again
             acknowledgeAgain(append, duplicate);
         } else if (verdict instanceof SequenceVerdict.Forgotten forgotten) {
@@ -233,16 +233,6 @@ public final class Leader {
             return appendNext(append, admission);
         }
         return null;
-    }
-
-    private SequenceVerdict sequenceOf(Append append) {
-        Chunk chunk = append.chunk();
-        boolean isCoordinators = chunk.isTransactional() && chunk.baseSequence() == BatchHeader.NO_SEQUENCE; // T21
-        boolean resumes =
-                append.resumesSequence() && !producers.knows(chunk.producerId(), chunk.producerEpoch()); // P40
-        return isCoordinators || resumes
-                ? SequenceVerdict.NEXT
-                : producers.check(chunk.producerId(), chunk.producerEpoch(), chunk.baseSequence(), chunk.recordCount());
     }
 
     /** Takes a batch that is the next of its producer. */

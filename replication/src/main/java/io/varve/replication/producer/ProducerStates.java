@@ -96,12 +96,6 @@ public final class ProducerStates {
         return state == null ? null : state.openTransaction();
     }
 
-    /** Returns the offset of the producer's last marker, or -1. */
-    public long lastMarkerOffset(long producerId) {
-        ProducerState state = byProducer.get(producerId);
-        return state == null ? -1 : state.lastMarkerOffset();
-    }
-
     /** Returns the coordinator epoch of the producer's last marker, or -1. */
     public int coordinatorEpoch(long producerId) {
         ProducerState state = byProducer.get(producerId);

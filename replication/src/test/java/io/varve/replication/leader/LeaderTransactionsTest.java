@@ -135,6 +135,25 @@ class LeaderTransactionsTest {
     }
 
     @Test
+    void shouldAskOnceIfTheMarkerThatArrivesMeanwhileEndsThePreviousTransaction() { // T10
+        open(0, 0);
+        List<AppendResult> next = write(1, 0);
+        marker(1, 4, 101);
+        admit(new CoordinatorPosition(4, 102));
+        commit();
+        assertThat(offset(next)).isEqualTo(2);
+    }
+
+    @Test
+    void shouldAskAgainAfterAnOperatorsMarker() { // T10, T14
+        open(0, 0);
+        write(1, 0);
+        marker(0, -1, null);
+        admit(new CoordinatorPosition(4, 102));
+        assertThat(questions).hasSize(1);
+    }
+
+    @Test
     void shouldNotTrustACoordinatorOlderThanTheLastMarker() { // T10
         marker(0, 5, 101);
         List<AppendResult> batch = write(0, 0);
