@@ -186,7 +186,7 @@ public interface Consumer<K, V> extends AutoCloseable {
     }
 
     /**
-     * Returns the consumer's current group membership.
+     * Returns the consumer's current group membership, which {@link Transaction#commitOffsets} needs.
      *
      * @throws IllegalStateException if the consumer has no group
      */
@@ -198,8 +198,8 @@ public interface Consumer<K, V> extends AutoCloseable {
     Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions);
 
     /**
-     * Returns the high watermark of each partition, which is the offset after its last committed record. The partitions
-     * do not have to be assigned.
+     * Returns the high watermark of each partition, which is the offset after its last committed record, or the last
+     * stable offset with {@link Isolation#READ_COMMITTED}. The partitions do not have to be assigned.
      */
     Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions);
 

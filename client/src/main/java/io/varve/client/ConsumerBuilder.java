@@ -4,12 +4,15 @@ package io.varve.client;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.ConsumerSettings;
 import io.varve.client.internal.MembershipSettings;
+import io.varve.client.internal.TransactionSettings;
 import io.varve.client.internal.consume.StreamConsumer;
 import io.varve.client.internal.listen.ListenerInvoker;
 import io.varve.client.internal.listen.ListeningSubscription;
+import io.varve.client.internal.listen.TransformingSubscription;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -173,7 +176,72 @@ public final class ConsumerBuilder<K, V> {
                 context, settings, topics, how, handler, () -> producers.get().build());
     }
 
+    /**
+     * Starts an exactly-once transformation of one topic that commits every 100 ms. See
+     * {@link #transform(Collection, ProducerBuilder, Transformer, Duration)}.
+     */
+    public <OK, OV> Subscription transform(
+            String topic, ProducerBuilder<OK, OV> output, Transformer<K, V, OK, OV> transformer) {
+        return transform(List.of(topic), output, transformer, Duration.ofMillis(100));
+    }
+
+    /**
+     * Starts a subscription that passes each record to a transformer, and commits its output together with the group's
+     * offsets in transactions. A reader with {@link Isolation#READ_COMMITTED} sees the output of each input record
+     * exactly once, regardless of crashes and rebalances.
+     *
+     * <p>The subscription reads committed records, whatever {@link #isolation} says, and calls the transformer on one
+     * thread. It commits periodically, before it gives up partitions, and when it is closed. After an abort it rewinds
+     * to the first uncommitted records. It ends if the transformer throws an exception, a record cannot be
+     * deserialized, or a failure would recur, such as an output record that is too large.
+     *
+     * @param output the settings of the subscription's own producer. Without a transactional id it uses the group id, a
+     *     hyphen and a random suffix. With a fixed id, a restarted instance aborts its predecessor's transaction at
+     *     once, instead of waiting for its timeout
+     * @param commitInterval how long a transaction collects output; it must be below the transaction timeout
+     * @throws IllegalArgumentException if no group or topic is set, automatic commits are enabled, or a setting is out
+     *     of range
+     */
+    public <OK, OV> Subscription transform(
+            Collection<String> topics,
+            ProducerBuilder<OK, OV> output,
+            Transformer<K, V, OK, OV> transformer,
+            Duration commitInterval) {
+        String id = group;
+        if (id == null) {
+            throw new IllegalArgumentException(
+                    "transform requires a consumer group to store its committed offsets: set group(...)");
+        }
+        if (topics.isEmpty()) {
+            throw new IllegalArgumentException("transform requires at least one topic");
+        }
+        if (autoCommit) {
+            throw new IllegalArgumentException(
+                    "transform commits offsets in its transactions: remove autoCommit(true)");
+        }
+        TransactionSettings transactions = output.transactions(id + "-" + UUID.randomUUID());
+        if (commitInterval.isNegative() || commitInterval.compareTo(transactions.timeout()) >= 0) {
+            throw new IllegalArgumentException("commitInterval is " + commitInterval.toMillis()
+                    + " ms, but must be at least 0 and below the transaction timeout of "
+                    + transactions.timeout().toMillis() + " ms");
+        }
+        ConsumerSettings settings = settings(Isolation.READ_COMMITTED);
+        Producer<OK, OV> producer = output.build(transactions);
+        return new TransformingSubscription<>(
+                context,
+                id,
+                topics,
+                new StreamConsumer<>(context, settings, keySerde, valueSerde),
+                producer,
+                transformer,
+                commitInterval);
+    }
+
     ConsumerSettings settings() {
+        return settings(isolation);
+    }
+
+    private ConsumerSettings settings(Isolation level) {
         String id = group;
         if (id == null && (autoCommit || !instanceId.isEmpty())) {
             throw new IllegalArgumentException(
@@ -184,7 +252,7 @@ public final class ConsumerBuilder<K, V> {
                 outOfRange,
                 maxPollRecords,
                 prefetchBytes,
-                isolation,
+                level,
                 id == null ? null : new MembershipSettings(id, instanceId, autoCommit, maxPollInterval));
     }
 }

@@ -6,7 +6,8 @@ package io.varve.client;
  *
  * @param group the group id
  * @param memberId the member id; empty while the consumer is not a member
- * @param memberEpoch the member epoch, which increases as the member accepts new assignments; 0 before the first one
+ * @param memberEpoch the member epoch, which increases as the member accepts new assignments; 0 before the first one,
+ *     and -1 while the consumer has lost the partitions whose records it has returned, until the next poll
  * @param instanceId the instance id of a static member; otherwise empty
  */
 public record ConsumerGroupMetadata(String group, String memberId, int memberEpoch, String instanceId) {}

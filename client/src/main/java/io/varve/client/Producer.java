@@ -34,7 +34,7 @@ public interface Producer<K, V> extends AutoCloseable {
      * fails if that time expires, the thread is interrupted or the producer is closed. Inside a callback the method
      * does not block, and the record fails immediately. {@link ProducerBuilder#onBufferFull} changes this behaviour.
      *
-     * @throws IllegalStateException if the producer is closed
+     * @throws IllegalStateException if the producer is closed, or must send in a {@link Transaction}
      */
     CompletableFuture<RecordMetadata> send(ProducerRecord<K, V> record);
 
@@ -54,6 +54,43 @@ public interface Producer<K, V> extends AutoCloseable {
      * records may fail while others succeed.
      */
     List<CompletableFuture<RecordMetadata>> sendAll(List<ProducerRecord<K, V>> records);
+
+    /**
+     * Appends records only if their partition ends at the expected offset, so that a writer detects a concurrent one.
+     * The records are sent without lingering, and are stored together or not at all. The first call blocks to check the
+     * cluster's feature level, which must be 5 or higher.
+     *
+     * <p>The future has the metadata of the last record. It fails with
+     * {@link io.varve.client.errors.OffsetMismatchException} if the partition has grown beyond the expected offset, and
+     * with {@link io.varve.client.errors.OffsetOutOfRangeException} if it has not reached it. A retry by the producer
+     * never conflicts with its own first attempt.
+     *
+     * @throws IllegalStateException if the producer is closed, is not idempotent, or has a transactional id
+     */
+    default CompletableFuture<RecordMetadata> sendIf(ConditionalAppend<K, V> append) {
+        throw unsupported("sendIf");
+    }
+
+    /**
+     * Appends like {@link #sendIf}, and blocks until the records are acknowledged or have failed.
+     *
+     * @throws VarveException if the append fails
+     */
+    default RecordMetadata sendIfSync(ConditionalAppend<K, V> append) {
+        throw unsupported("sendIfSync");
+    }
+
+    /**
+     * Begins a transaction. A producer has one at a time. The first call registers the
+     * {@link ProducerBuilder#transactionalId}, which fences earlier producers with that id and aborts their open
+     * transaction. Later calls do not contact the cluster, unless the previous transaction failed to end.
+     *
+     * @throws VarveException if the id cannot be registered, or the previous transaction cannot be ended
+     * @throws IllegalStateException if the producer is closed, has no transactional id, or has an open transaction
+     */
+    default Transaction<K, V> begin() {
+        throw unsupported("begin");
+    }
 
     /**
      * Sends all buffered records without lingering, and blocks until every record that was sent before this call has
@@ -80,10 +117,16 @@ public interface Producer<K, V> extends AutoCloseable {
     /**
      * Closes the producer and stops its threads. The producer accepts no more records, waits up to the timeout for
      * pending records, and then fails the rest. A failed record that may have been stored has the outcome
-     * {@link Outcome#INDETERMINATE}. Closing a closed producer has no effect.
+     * {@link Outcome#INDETERMINATE}. Closing a closed producer has no effect. A transactional producer
+     * aborts its open transaction instead of waiting for its records.
      *
      * <p>With {@link Acks#NONE}, the method waits until the nodes have read everything that was sent, so closing loses
      * records only if a connection fails or the timeout expires.
      */
     void close(Duration timeout);
+
+    private static UnsupportedOperationException unsupported(String method) {
+        return new UnsupportedOperationException(
+                method + " is not supported by this implementation of Producer: use VarveClient.producer()");
+    }
 }

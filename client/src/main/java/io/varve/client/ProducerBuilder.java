@@ -4,9 +4,10 @@ package io.varve.client;
 import io.varve.client.errors.InvalidRequiredAcksException;
 import io.varve.client.internal.BufferWaitPolicy;
 import io.varve.client.internal.ProducerSettings;
+import io.varve.client.internal.TransactionSettings;
 import java.time.Duration;
 import java.util.Map;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,9 +15,10 @@ import org.jspecify.annotations.Nullable;
  * <i>Not thread-safe.</i>
  */
 public final class ProducerBuilder<K, V> {
+    private static final Duration TRANSACTION_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MAX_BLOCK = Duration.ofSeconds(60);
 
-    private final Function<ProducerBuilder<K, V>, Producer<K, V>> factory;
+    private final BiFunction<ProducerSettings, @Nullable TransactionSettings, Producer<K, V>> factory;
     private Acks acks = Acks.ALL;
     private @Nullable Boolean idempotent;
     private Duration linger = Duration.ofMillis(2);
@@ -26,8 +28,10 @@ public final class ProducerBuilder<K, V> {
     private long bufferMemoryBytes = 64L << 20;
     private @Nullable BufferFull bufferFull;
     private @Nullable Duration maxBlock;
+    private @Nullable String transactionalId;
+    private @Nullable Duration transactionTimeout;
 
-    ProducerBuilder(Function<ProducerBuilder<K, V>, Producer<K, V>> factory) {
+    ProducerBuilder(BiFunction<ProducerSettings, @Nullable TransactionSettings, Producer<K, V>> factory) {
         this.factory = factory;
     }
 
@@ -114,14 +118,54 @@ public final class ProducerBuilder<K, V> {
     }
 
     /**
+     * Makes the producer transactional, like Kafka's {@code transactional.id}. It then sends only through
+     * {@link Producer#begin}. The id has 1 to 1,024 characters. A producer fences all earlier ones with the same id, so
+     * each running instance needs its own, and should keep it across restarts.
+     */
+    public ProducerBuilder<K, V> transactionalId(String id) {
+        transactionalId = id;
+        return this;
+    }
+
+    /**
+     * Sets how long a transaction may stay open after its first write before the coordinator aborts it, like Kafka's
+     * {@code transaction.timeout.ms}. That is also how long a crashed producer can delay committed readers. The default
+     * is 10 seconds, and the maximum is the node setting {@code transaction.max.timeout.ms}.
+     */
+    public ProducerBuilder<K, V> transactionTimeout(Duration value) {
+        transactionTimeout = value;
+        return this;
+    }
+
+    /**
      * Creates and starts the producer. This method does not contact the cluster.
      *
      * @throws InvalidRequiredAcksException if idempotence is enabled explicitly and acks is not {@link Acks#ALL}
      * @throws IllegalArgumentException if a setting is out of range or conflicts with another
      */
     public Producer<K, V> build() {
-        settings();
-        return factory.apply(this);
+        if (transactionalId == null && transactionTimeout != null) {
+            throw new IllegalArgumentException(
+                    "transactionTimeout requires a transactional id: set transactionalId(...)");
+        }
+        return build(transactionalId == null ? null : transactions(transactionalId));
+    }
+
+    Producer<K, V> build(@Nullable TransactionSettings transactions) {
+        ProducerSettings settings = settings();
+        if (transactions != null && !settings.idempotent()) {
+            throw new IllegalArgumentException(
+                    "transactions require an idempotent producer with acks=all, but this one has "
+                            + (acks == Acks.ALL ? "idempotent(false)" : "acks=" + acks) + ": remove that setting");
+        }
+        return factory.apply(settings, transactions);
+    }
+
+    /** @param defaultId the id to use if none has been set */
+    TransactionSettings transactions(String defaultId) {
+        return new TransactionSettings(
+                transactionalId == null ? defaultId : transactionalId,
+                transactionTimeout == null ? TRANSACTION_TIMEOUT : transactionTimeout);
     }
 
     ProducerSettings settings() {

@@ -59,6 +59,11 @@ public record ProducerRecord<K, V>(
         return new ProducerRecord<>(topic, partition, millis, key, value, headers);
     }
 
+    /** Returns an append of this record that succeeds only if it gets the given offset. See {@link Producer#sendIf}. */
+    public ConditionalAppend<K, V> expectOffset(long offset) {
+        return new ConditionalAppend<>(offset, List.of(this));
+    }
+
     /** Returns a copy with an additional header. */
     public ProducerRecord<K, V> header(Header header) {
         List<Header> more = new ArrayList<>(headers);

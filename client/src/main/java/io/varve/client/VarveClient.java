@@ -45,8 +45,8 @@ public final class VarveClient implements AutoCloseable {
 
     /** Returns a builder for a producer that serializes keys and values with the given serdes. */
     public <K, V> ProducerBuilder<K, V> producer(Serde<K> keySerde, Serde<V> valueSerde) {
-        return new ProducerBuilder<>(
-                builder -> new StreamProducer<>(context, builder.settings(), keySerde, valueSerde));
+        return new ProducerBuilder<>((settings, transactions) ->
+                new StreamProducer<>(context, settings, transactions, keySerde, valueSerde));
     }
 
     /** Returns a builder for a consumer whose keys and values are byte arrays. */

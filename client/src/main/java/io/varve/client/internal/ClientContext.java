@@ -4,6 +4,7 @@ package io.varve.client.internal;
 import io.varve.client.ErrorCode;
 import io.varve.client.VarveException;
 import io.varve.client.errors.InterruptException;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -24,6 +25,7 @@ public final class ClientContext implements AutoCloseable {
     private final Cluster cluster;
     private final ThreadPoolExecutor callbacks;
     private final Set<AutoCloseable> open = ConcurrentHashMap.newKeySet();
+    private final Map<String, Integer> groupCoordinators = new ConcurrentHashMap<>();
     private final AtomicInteger numbers = new AtomicInteger();
     private volatile boolean closed;
 
@@ -58,6 +60,16 @@ public final class ClientContext implements AutoCloseable {
 
     public Cluster cluster() {
         return cluster;
+    }
+
+    /** Remembers where an open consumer has found its group's coordinator, for offsets in transactions; 0 forgets it. */
+    public void noteGroupCoordinator(String group, int node) {
+        groupCoordinators.compute(group, (id, before) -> node == 0 ? null : node);
+    }
+
+    /** Returns the node that coordinates a group, or 0 if it is not known. */
+    public int groupCoordinator(String group) {
+        return groupCoordinators.getOrDefault(group, 0);
     }
 
     /** For user code that follows an answer. */

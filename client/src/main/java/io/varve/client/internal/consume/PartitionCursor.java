@@ -149,6 +149,23 @@ final class PartitionCursor {
         missingSinceNanos = 0;
     }
 
+    /** T16: the node has left out aborted batches up to this offset. Their leader epoch is not known. */
+    void skipTo(long offset) {
+        if (offset > fetchOffset) {
+            fetchOffset = offset;
+            lastFetchedEpoch = 0;
+            catchUp();
+        }
+    }
+
+    /** Moves the position past what was left out, once all records before it have been returned. */
+    private void catchUp() {
+        if (fetched.isEmpty() && position < fetchOffset) {
+            position = fetchOffset;
+            lastReadEpoch = lastFetchedEpoch;
+        }
+    }
+
     @Nullable
     FetchedBatches head() {
         return fetched.peek();
@@ -164,6 +181,7 @@ final class PartitionCursor {
         head.release();
         bufferedBytes -= head.sizeBytes;
         consumedBytes += head.sizeBytes;
+        catchUp();
         return head.sizeBytes;
     }
 

@@ -141,8 +141,10 @@ final class PositionFinder {
         cursor.backOff(now);
         boolean lostContact = error.code() == ErrorCode.UNAVAILABLE || error.code() == ErrorCode.DEADLINE_EXCEEDED;
         boolean wasThere = context.cluster().known(cursor.partition.topic()) != null;
-        if (lostContact && (wasThere || error.reason().startsWith("COORDINATOR_"))) {
-            // The cluster restarts, or the network is away for a while.
+        boolean ofGroup =
+                error.reason().startsWith("COORDINATOR_") || error.reason().equals("UNSTABLE_OFFSET_COMMIT");
+        if (lostContact && (wasThere || ofGroup)) {
+            // The cluster restarts, the network is away for a while, or an open transaction holds the offset.
             log.warn("partition {}: the consumer is stalled and keeps retrying: {}", cursor.partition, error.message());
         } else {
             cursor.fail(error, false);

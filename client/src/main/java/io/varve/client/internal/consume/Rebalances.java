@@ -55,6 +55,7 @@ final class Rebalances {
     private @Nullable RebalanceListener listener;
 
     private boolean telling;
+    private boolean losing;
     private @Nullable RuntimeException thrown;
     private Map<TopicPartition, OffsetAndMetadata> autoCommitted = Map.of();
     private CompletableFuture<Void> autoCommitting = CompletableFuture.completedFuture(null);
@@ -156,7 +157,9 @@ final class Rebalances {
     private void lose(Set<TopicPartition> partitions) {
         drop(partitions);
         if (!partitions.isEmpty()) {
+            losing = true;
             tell(l -> l.onLost(partitions));
+            losing = false;
         }
     }
 
@@ -210,6 +213,7 @@ final class Rebalances {
         if (member) {
             await(membership.leave(), LEAVE_TIMEOUT);
         }
+        context.noteGroupCoordinator(group.id(), 0);
         throwWhatWasThrown();
     }
 
@@ -277,11 +281,15 @@ final class Rebalances {
 
     ConsumerGroupMetadata metadata() {
         GroupMembership.Identity now = membership.identity();
-        return new ConsumerGroupMetadata(group.id(), now.memberId(), now.epoch(), group.instanceId());
+        // The membership may have been replaced in the background, and its successor has not read the polled records.
+        // The identity is read first: if the loss comes after this check, the coordinator refuses that identity (T22).
+        boolean lost = losing || membership.refusal(cursors.keySet()) != null;
+        context.noteGroupCoordinator(group.id(), now.coordinator());
+        return new ConsumerGroupMetadata(group.id(), now.memberId(), lost ? -1 : now.epoch(), group.instanceId());
     }
 
     /** Where reading has got to; not in a topic that has been deleted, though another one may have its name. */
-    private Map<TopicPartition, OffsetAndMetadata> positions(Collection<TopicPartition> partitions) {
+    Map<TopicPartition, OffsetAndMetadata> positions(Collection<TopicPartition> partitions) {
         Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
         for (TopicPartition partition : partitions) {
             PartitionCursor cursor = cursors.get(partition);

@@ -7,6 +7,7 @@ import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
 import io.varve.proto.v1.CommittedOffset;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.FetchOffsetsRequest;
 import io.varve.proto.v1.FetchOffsetsResponse;
 import io.varve.proto.v1.GroupServiceGrpc;
@@ -17,6 +18,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** Asks a group for its positions. <i>Thread-safe.</i> */
 final class StoredOffsets {
+    private static final long UNSTABLE_PAUSE_NANOS = 20_000_000;
+
     private final ClientContext context;
     private final String group;
     private final boolean stable;
@@ -37,9 +40,27 @@ final class StoredOffsets {
                 FetchOffsetsRequest.newBuilder().setGroup(group).setRequireStable(stable);
         partitions.forEach(
                 p -> request.addPartitionsBuilder().setTopic(p.topic()).setPartition(p.partition()));
+        return fetch(
+                request.build(),
+                System.nanoTime() + context.settings().requestTimeout().toNanos());
+    }
+
+    /** Asks again while a transaction holds an offset. The node waits up to a second before it answers so. */
+    private CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> fetch(
+            FetchOffsetsRequest request, long deadlineNanos) {
         return context.cluster()
-                .askAny(GroupServiceGrpc.getFetchOffsetsMethod(), request.build(), true)
-                .thenApply(StoredOffsets::found);
+                .askAny(GroupServiceGrpc.getFetchOffsetsMethod(), request, true)
+                .thenCompose(answer -> {
+                    boolean unstable = answer.getOffsetsList().stream()
+                            .anyMatch(offset ->
+                                    offset.getError().getReason() == ErrorReason.ERROR_REASON_UNSTABLE_OFFSET_COMMIT);
+                    if (!unstable || System.nanoTime() - deadlineNanos >= 0) {
+                        return CompletableFuture.completedFuture(found(answer));
+                    }
+                    CompletableFuture<Void> pause = context.cluster().untilClosed(new CompletableFuture<>());
+                    context.timer().after(UNSTABLE_PAUSE_NANOS, () -> pause.complete(null));
+                    return pause.thenCompose(over -> fetch(request, deadlineNanos));
+                });
     }
 
     private static Map<TopicPartition, OffsetAndMetadata> found(FetchOffsetsResponse answer) {

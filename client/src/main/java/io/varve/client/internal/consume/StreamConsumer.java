@@ -156,6 +156,11 @@ public final class StreamConsumer<K, V> implements Consumer<K, V> {
         return inside(() -> inGroup("groupMetadata").metadata());
     }
 
+    /** Returns the positions that {@link #commit()} would store, as a new map. */
+    public Map<TopicPartition, OffsetAndMetadata> positions() {
+        return inside(() -> inGroup("positions").positions(cursors.keySet()));
+    }
+
     private Rebalances inGroup(String method) {
         if (rebalances == null) {
             throw new IllegalStateException(method + " requires a consumer group: build the consumer with group(...)");

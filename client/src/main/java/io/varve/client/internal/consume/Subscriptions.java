@@ -201,7 +201,11 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
                                         + cursor.fetchOffset + ": " + e.getMessage(),
                                 "seek past the batches to continue"),
                         true);
+                return;
             }
+        }
+        if (message.error() == null) {
+            cursor.skipTo(message.nextOffset());
         }
     }
 

@@ -9,11 +9,14 @@ import org.jspecify.annotations.Nullable;
  * once it was handed over.</i>
  */
 public final class Batch {
+    public static final long UNCONDITIONAL = -1;
+
     static final int NO_SEQUENCE = -1;
 
     private final Object content;
     private final int recordCount;
     private final long deadlineNanos;
+    private final long expectedEndOffset;
 
     /** The first record's sequence under {@link #producerEpoch}; fixed from the first attempt until an epoch bump. */
     int sequence = NO_SEQUENCE;
@@ -46,6 +49,12 @@ public final class Batch {
     boolean released;
 
     public Batch(Object content, int recordCount, long deadlineNanos) {
+        this(content, recordCount, deadlineNanos, UNCONDITIONAL);
+    }
+
+    /** @param expectedEndOffset the offset that the first record must get (T25); a condition needs idempotence */
+    public Batch(Object content, int recordCount, long deadlineNanos, long expectedEndOffset) {
+        this.expectedEndOffset = expectedEndOffset;
         this.content = content;
         this.recordCount = recordCount;
         this.deadlineNanos = deadlineNanos;
@@ -57,6 +66,14 @@ public final class Batch {
 
     public int recordCount() {
         return recordCount;
+    }
+
+    public boolean isConditional() {
+        return expectedEndOffset != UNCONDITIONAL;
+    }
+
+    public long expectedEndOffset() {
+        return expectedEndOffset;
     }
 
     /** When its outcome must be known. */

@@ -84,7 +84,13 @@ final class LeaderChanges {
         outcomes.giveUpUnknown(queue);
         outcomes.deliver(queue);
         queue.leaderEpoch = 0;
-        if (settings.idempotent()) {
+        if (identity.transactional()) {
+            if (queue.nextSequence > 0) {
+                outcomes.lastFailure = TransactionErrors.topicRecreated(queue.topic());
+                queue.broken = true;
+                identity.spend();
+            }
+        } else if (settings.idempotent()) {
             // Under a new epoch: should the old topic be led to again, it must not take these for ones that it has.
             queue.broken = true;
             identity.spend();

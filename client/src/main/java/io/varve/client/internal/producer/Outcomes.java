@@ -18,6 +18,10 @@ final class Outcomes {
     private final ProducerIdentity identity;
     private final List<Batch> sealed = new ArrayList<>();
 
+    /** The latest failure of a batch. A transactional epoch is spent only after this has been set. */
+    @Nullable
+    ErrorDetails lastFailure;
+
     Outcomes(CoreSettings settings, ProducerPort port, ProducerIdentity identity) {
         this.settings = settings;
         this.port = port;
@@ -56,6 +60,7 @@ final class Outcomes {
     void fail(Batch batch, ErrorDetails error, boolean unknown) {
         if (!batch.told) {
             batch.told = true;
+            lastFailure = error;
             port.fail(batch, error.withOutcome(unknown ? Outcome.INDETERMINATE : Outcome.NOT_APPLIED));
             release(batch);
         }
@@ -79,6 +84,7 @@ final class Outcomes {
     }
 
     void settleFailed(Batch batch, ErrorDetails error) {
+        lastFailure = error;
         batch.settled = true;
         batch.failure = error.withOutcome(batch.fateUnknown ? Outcome.INDETERMINATE : Outcome.NOT_APPLIED);
     }
@@ -118,6 +124,18 @@ final class Outcomes {
         if (queue.admitted.isEmpty()) {
             failWaiting(queue, error, PartitionQueue.NEVER);
         }
+    }
+
+    /** Reports every batch of a transaction that will be aborted. Responses to its attempts no longer count. */
+    void abandon(PartitionQueue queue, ErrorDetails error) {
+        if (queue.openDueNanos != PartitionQueue.NEVER) {
+            takeOpen(queue);
+        }
+        for (Batch b : queue.admitted) {
+            end(b, error, b.fateUnknown || b.flight != null);
+        }
+        queue.dropAdmitted();
+        failWaiting(queue, error, PartitionQueue.NEVER);
     }
 
     /** Ends what is past its deadline. */

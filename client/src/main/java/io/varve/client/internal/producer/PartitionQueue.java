@@ -87,7 +87,8 @@ final class PartitionQueue {
             return false;
         }
         for (Batch b : admitted) {
-            if (b.flight == null && !b.settled && !b.told) {
+            // T28: nothing follows a conditional batch, so that its sequence can be reused if it is refused.
+            if (b.isConditional() || (b.flight == null && !b.settled && !b.told)) {
                 return false;
             }
         }
@@ -166,6 +167,22 @@ final class PartitionQueue {
         admitted.clear();
         nextSequence = 0;
         broken = false;
+    }
+
+    /** Forgets the admitted batches, all of which have been reported. */
+    void dropAdmitted() {
+        admitted.forEach(batch -> batch.flight = null);
+        admitted.clear();
+        inFlight = 0;
+    }
+
+    /** Prepares for the next transaction, whose sequences start at 0. */
+    void restart(long now) {
+        dropAdmitted();
+        nextSequence = 0;
+        broken = false;
+        lastError = null;
+        retryNow(now);
     }
 
     /** Pauses of earlier failures count no longer. */

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,25 +22,40 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProducerCore {
     static final Backoff PAUSES = Backoff.upToMillis(500);
-    private static final int MAX_EPOCHS_PER_BATCH = 3;
 
     private final CoreSettings settings;
     private final ProducerPort port;
-    private final ProducerIdentity identity = new ProducerIdentity();
+    private final ProducerIdentity identity;
     private final Map<String, Topic> topics = new HashMap<>();
     private final List<PartitionQueue> queues = new ArrayList<>();
-    private final Map<Integer, NodeLink> links = new TreeMap<>();
+    private final NodeLinks links;
     private final NextDeadline alarm = new NextDeadline();
     private final Outcomes outcomes;
     private final LeaderChanges leaderChanges;
+    private final BatchRefusals refusals;
     private int rotation;
     private @Nullable ErrorDetails closedBy;
 
+    /** Why the batches of the current transaction fail. */
+    private @Nullable ErrorDetails abandonedBy;
+
     public ProducerCore(CoreSettings settings, ProducerPort port) {
+        this(settings, port, new ProducerIdentity(false));
+    }
+
+    /** Returns a core that sends only between {@link #beginTransaction} and {@link #endTransaction}. */
+    public static ProducerCore transactional(CoreSettings settings, ProducerPort port) {
+        return new ProducerCore(settings, port, new ProducerIdentity(true));
+    }
+
+    private ProducerCore(CoreSettings settings, ProducerPort port, ProducerIdentity identity) {
+        this.identity = identity;
+        this.links = new NodeLinks(settings, port, alarm);
         this.settings = settings;
         this.port = port;
         this.outcomes = new Outcomes(settings, port, identity);
         this.leaderChanges = new LeaderChanges(settings, outcomes, identity, alarm);
+        this.refusals = new BatchRefusals(settings, outcomes, identity, alarm);
     }
 
     /** When {@link #tick} has something to do at the latest; {@code Long.MAX_VALUE} for never. */
@@ -67,11 +82,15 @@ public final class ProducerCore {
             outcomes.failWaiting(queue, closedBy, PartitionQueue.NEVER);
             return;
         }
+        if (abandonedBy != null) {
+            outcomes.abandon(queue, abandonedBy);
+            return;
+        }
         if (queue.awaitingMetadata && queue.hasWork() && now >= queue.retryAtNanos) {
             ask(queue);
         }
         pump(queue, now);
-        alarm.at(queue.nextDeadline(now, linkChance(queue, now)));
+        alarm.at(queue.nextDeadline(now, links.nextChanceNanos(queue.leader, now)));
     }
 
     /** Open batches linger no longer. */
@@ -97,7 +116,7 @@ public final class ProducerCore {
             leaderChanges.apply(queue, view, now);
             if (queue.leaderEpoch > epochBefore) {
                 // Whoever was just elected is alive, whatever became of the last connection to it.
-                link(queue.leader).retryNow(now);
+                links.to(queue.leader).retryNow(now);
             }
             afterChange(queue, now);
         }
@@ -134,7 +153,7 @@ public final class ProducerCore {
 
     /** A stream is up, or takes more again. */
     public void nodeReady(int node, long now) {
-        NodeLink link = link(node);
+        NodeLink link = links.to(node);
         if (link.state != NodeLink.State.RESETTING) {
             link.state = NodeLink.State.READY;
             pumpAll(now);
@@ -148,7 +167,7 @@ public final class ProducerCore {
      * @param lost all attempts that it owed an answer for
      */
     public void nodeDown(int node, List<SendAttempt> lost, ErrorDetails error, long now) {
-        NodeLink link = link(node);
+        NodeLink link = links.to(node);
         link.state = NodeLink.State.DOWN;
         link.owesNothing();
         link.failures++;
@@ -181,7 +200,7 @@ public final class ProducerCore {
 
     /** The node asks for a pause before it gets more. */
     public void throttle(int node, long pauseNanos, long now) {
-        NodeLink link = link(node);
+        NodeLink link = links.to(node);
         link.holdUntilNanos = now + pauseNanos;
         alarm.at(link.holdUntilNanos);
     }
@@ -191,7 +210,7 @@ public final class ProducerCore {
         PartitionQueue queue = flight.queue;
         if (queue.land(flight)) {
             queue.failures = 0;
-            link(flight.node).failures = 0;
+            links.to(flight.node).failures = 0;
             flight.batch().settled = true;
             flight.batch().baseOffset = baseOffset;
             flight.batch().logAppendTimeMs = logAppendTimeMs;
@@ -212,8 +231,8 @@ public final class ProducerCore {
         if (flight.queue.land(flight)) {
             if (batch.told) {
                 outcomes.drop(flight.queue, batch);
-            } else {
-                decide(flight.queue, batch, error, now);
+            } else if (refusals.decide(flight.queue, batch, error, now)) {
+                ask(flight.queue);
             }
             afterChange(flight.queue, now);
         }
@@ -227,7 +246,7 @@ public final class ProducerCore {
             return;
         }
         alarm.clear();
-        breakSilence(now);
+        links.resetSilent(now);
         for (PartitionQueue queue : queues) {
             outcomes.expire(queue, now);
             if (queue.awaitingMetadata && now >= queue.retryAtNanos && queue.hasWork()) {
@@ -238,7 +257,7 @@ public final class ProducerCore {
         settle(now);
         alarm.at(identity.nextAskNanos(now));
         for (PartitionQueue queue : queues) {
-            alarm.at(queue.nextDeadline(now, linkChance(queue, now)));
+            alarm.at(queue.nextDeadline(now, links.nextChanceNanos(queue.leader, now)));
         }
     }
 
@@ -257,40 +276,40 @@ public final class ProducerCore {
         }
     }
 
-    // ---- what an answer means ----
+    // ---- transactions ----
 
-    private void decide(PartitionQueue queue, Batch batch, ErrorDetails error, long now) {
-        queue.lastError = error;
-        boolean foreign = Reasons.isForeignEpoch(error);
-        if (settings.idempotent() && (foreign || Reasons.isGap(error))) {
-            if (!foreign && !queue.isFirstUnsettled(batch)) {
-                // Refused only because one before it was not taken yet: goes again, after it.
-                alarm.at(queue.backOff(error, now));
-                return;
-            }
-            if (foreign) {
-                identity.spendId();
-            } else {
-                identity.spend();
-            }
-            batch.epochsRefused++;
-            if (batch.fateUnknown || batch.epochsRefused > MAX_EPOCHS_PER_BATCH) {
-                // P40: an earlier attempt may still be taken, so under another sequence it could be stored twice.
-                outcomes.settleFailed(batch, error);
-            } else {
-                queue.broken = true;
-            }
-            return;
+    /** Sends batches under this identity from now on. Sequences start at 0 in each epoch (T17). */
+    public void beginTransaction(long producerId, short epoch, long now) {
+        if (identity.present()) {
+            endTransaction(now);
         }
-        if (error.retriable()) {
-            alarm.at(queue.backOff(error, now));
-            if (Reasons.wantsMetadata(error)) {
-                ask(queue);
+        producerId(producerId, epoch, now);
+    }
+
+    /** Sends open batches at once, also behind batches that are in flight, because no more records will join them. */
+    public void flushTransaction(long now) {
+        for (PartitionQueue queue : queues) {
+            if (queue.openDueNanos != PartitionQueue.NEVER) {
+                outcomes.takeOpen(queue);
+                pump(queue, now);
             }
-            return;
         }
-        outcomes.settleFailed(batch, error);
-        outcomes.spendFor(batch);
+    }
+
+    /** Fails the batches that have no outcome yet, and all later ones of this transaction. */
+    public void abandonTransaction(ErrorDetails error) {
+        if (abandonedBy == null) {
+            abandonedBy = error;
+            queues.forEach(queue -> outcomes.abandon(queue, error));
+        }
+    }
+
+    /** Forgets the transaction, all of whose batches have been reported. Later batches wait for the next one. */
+    public void endTransaction(long now) {
+        abandonedBy = null;
+        identity.revoke();
+        outcomes.lastFailure = null;
+        queues.forEach(queue -> queue.restart(now));
     }
 
     // ---- metadata ----
@@ -314,7 +333,7 @@ public final class ProducerCore {
                 || !queue.hasWork()) {
             return;
         }
-        NodeLink link = link(queue.leader);
+        NodeLink link = links.to(queue.leader);
         if (link.state == NodeLink.State.DOWN && now >= link.retryAtNanos) {
             link.state = NodeLink.State.CONNECTING;
             port.connect(link.node);
@@ -353,15 +372,16 @@ public final class ProducerCore {
         if (queue.waiting.isEmpty() && queue.openDueNanos <= now && queue.inFlight == 0) {
             outcomes.takeOpen(queue);
         }
-        Batch next = queue.waiting.poll();
+        Batch next = queue.waiting.peek();
         while (next != null && next.settled) {
-            queue.admitted.add(next);
+            queue.admitted.add(queue.waiting.remove());
             outcomes.deliver(queue);
-            next = queue.waiting.poll();
+            next = queue.waiting.peek();
         }
-        if (next != null) {
-            queue.admit(next, settings.idempotent() ? identity : null);
+        if (next == null || (next.isConditional() && !queue.admitted.isEmpty())) { // T28: it goes alone.
+            return null;
         }
+        queue.admit(queue.waiting.remove(), settings.idempotent() ? identity : null);
         return next;
     }
 
@@ -399,28 +419,6 @@ public final class ProducerCore {
         }
     }
 
-    // ---- time ----
-
-    /**
-     * A stream that owes an answer for too long is broken off; that settles who has what. Also one whose answers no
-     * longer count because the leader moved: until it ends, it may read the bytes.
-     */
-    private void breakSilence(long now) {
-        for (NodeLink link : links.values()) {
-            long since = link.silentSinceNanos();
-            boolean up = link.state == NodeLink.State.READY || link.state == NodeLink.State.BUSY;
-            if (since == PartitionQueue.NEVER || !up) {
-                continue;
-            }
-            if (now - since >= settings.requestTimeoutNanos()) {
-                link.state = NodeLink.State.RESETTING;
-                port.reset(link.node);
-            } else {
-                alarm.at(since + settings.requestTimeoutNanos());
-            }
-        }
-    }
-
     // ---- after an event ----
 
     private void afterChange(PartitionQueue queue, long now) {
@@ -434,6 +432,10 @@ public final class ProducerCore {
     /** Replaces a spent epoch as soon as nothing of unknown fate is outstanding on any partition (P40). */
     private void settle(long now) {
         if (closedBy != null || !settings.idempotent() || !identity.spent()) {
+            return;
+        }
+        if (identity.transactional()) { // Only the coordinator gives it a new epoch, at the abort.
+            abandonTransaction(TransactionErrors.afterFailure(Objects.requireNonNull(outcomes.lastFailure)));
             return;
         }
         for (PartitionQueue queue : queues) {
@@ -461,15 +463,6 @@ public final class ProducerCore {
             }
             return queue;
         });
-    }
-
-    private NodeLink link(int node) {
-        return links.computeIfAbsent(node, NodeLink::new);
-    }
-
-    private long linkChance(PartitionQueue queue, long now) {
-        NodeLink link = links.get(queue.leader);
-        return link == null ? PartitionQueue.NEVER : link.nextChanceNanos(now);
     }
 
     private static final class Topic {

@@ -9,6 +9,7 @@ package io.varve.client.internal.producer;
 final class ProducerIdentity {
     private static final long NONE = -1;
 
+    private final boolean transactional;
     private long id = NONE;
     private short epoch;
     private boolean spent;
@@ -16,6 +17,22 @@ final class ProducerIdentity {
     private boolean asking;
     private int failures;
     private long retryAtNanos;
+
+    /** @param transactional whether each identity comes from the transaction coordinator, and is never renewed here */
+    ProducerIdentity(boolean transactional) {
+        this.transactional = transactional;
+    }
+
+    boolean transactional() {
+        return transactional;
+    }
+
+    /** Gives up the identity of a transaction that ends. */
+    void revoke() {
+        id = NONE;
+        spent = false;
+        idUnusable = false;
+    }
 
     boolean present() {
         return id != NONE;
@@ -57,7 +74,7 @@ final class ProducerIdentity {
 
     /** Whether to ask for an id now; if so, it counts as asked for. */
     boolean ask(long nowNanos) {
-        if (present() || asking || nowNanos < retryAtNanos) {
+        if (transactional || present() || asking || nowNanos < retryAtNanos) {
             return false;
         }
         asking = true;

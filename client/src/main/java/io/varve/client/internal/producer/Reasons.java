@@ -42,6 +42,15 @@ public final class Reasons {
         return error.reason().equals("INVALID_PRODUCER_EPOCH");
     }
 
+    /**
+     * Returns whether a conditional batch can never be stored (T28). A log that is too short may still grow to the
+     * expected offset before a delayed earlier attempt arrives.
+     */
+    static boolean isFinalForCondition(ErrorDetails error, boolean fateUnknown) {
+        return error.reason().equals("OFFSET_MISMATCH")
+                || (error.reason().equals("OFFSET_OUT_OF_RANGE") && !fateUnknown);
+    }
+
     /** Another attempt at this node ends the same way. */
     static boolean isHopeless(ErrorDetails error) {
         if (error.cause() instanceof LinkageError) {

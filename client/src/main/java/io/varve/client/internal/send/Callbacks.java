@@ -32,6 +32,14 @@ final class Callbacks {
         }
     }
 
+    /** Refuses a blocking call on this thread, which is the one that would end the wait. */
+    void forbid(String method) {
+        if (isCurrentThread()) {
+            throw new IllegalStateException(
+                    method + " would deadlock inside a send callback: call it from another thread");
+        }
+    }
+
     boolean isCurrentThread() {
         return Thread.currentThread() == thread;
     }

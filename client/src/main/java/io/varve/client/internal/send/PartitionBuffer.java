@@ -127,6 +127,29 @@ final class PartitionBuffer {
         return Append.DONE_LOOK;
     }
 
+    /**
+     * Adds a conditional append as a sealed batch of its own, behind all earlier records.
+     *
+     * @param batchBytes the limit of the batch. That much has been reserved, and is taken over
+     */
+    synchronized Append append(ConditionalBatch records, int batchBytes) {
+        BatchBuilder builder = new BatchBuilder(codec, batchBytes, batchBytes);
+        RecordBatch batch = new RecordBatch(this, builder, batchBytes, batchBytes, System.nanoTime());
+        batch.expectedEndOffset = records.expectedEndOffset;
+        for (ConditionalBatch.Item item : records.items) {
+            if (closed || !batch.tryAppend(item.timestampMs(), item.key(), item.value(), item.headers(), records)) {
+                budget.release(batchBytes);
+                return closed ? Append.CLOSED : Append.TOO_LARGE;
+            }
+        }
+        if (open != null) {
+            seal(open);
+        }
+        incomplete.add(batch);
+        seal(batch);
+        return Append.DONE_LOOK;
+    }
+
     /** The open batch goes as soon as it can. */
     synchronized void hurry() {
         hurried = open != null;

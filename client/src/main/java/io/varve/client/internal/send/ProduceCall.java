@@ -40,12 +40,21 @@ final class ProduceCall extends ClientCall.Listener<ProduceResponse> {
     private final NodeAddress address;
     private final Acks acks;
     private final int timeoutMs;
+    private final ProduceBatch.Terms terms;
     private final Events events;
     private final Map<Long, SendAttempt> flights = new HashMap<>();
     private @Nullable ClientCall<ProduceBatch, ProduceResponse> call;
     private long lastNumber;
 
-    ProduceCall(int node, NodeAddress address, io.varve.client.Acks acks, int timeoutMs, Events events) {
+    ProduceCall(
+            int node,
+            NodeAddress address,
+            io.varve.client.Acks acks,
+            int timeoutMs,
+            String transactionalId,
+            Events events) {
+        this.terms =
+                transactionalId.isEmpty() ? ProduceBatch.Terms.NONE : new ProduceBatch.Terms(transactionalId, null);
         this.node = node;
         this.address = address;
         this.acks = switch (acks) {
@@ -78,8 +87,11 @@ final class ProduceCall extends ClientCall.Listener<ProduceResponse> {
         if (acks != Acks.ACKS_NONE) {
             flights.put(number, flight);
         }
+        ProduceBatch.Terms under = flight.batch().isConditional()
+                ? new ProduceBatch.Terms("", flight.batch().expectedEndOffset())
+                : terms;
         open.sendMessage(new ProduceBatch(
-                number, flight.topicId(), flight.partition(), flight.leaderEpoch(), acks, timeoutMs, bytes));
+                number, flight.topicId(), flight.partition(), flight.leaderEpoch(), acks, timeoutMs, under, bytes));
         return open.isReady();
     }
 

@@ -47,6 +47,8 @@ final class RecordBatch {
     /** Bytes of the budget that go back when {@link #leave} says so. */
     long reservedBytes;
 
+    long expectedEndOffset = Batch.UNCONDITIONAL;
+
     /** The connections, and those who wait: as long as they are not told, they are memory too. */
     private final AtomicInteger holders = new AtomicInteger(2);
 
@@ -106,10 +108,13 @@ final class RecordBatch {
     }
 
     /** The batch as it goes over the wire under the core's sequence. The reference stays here. */
-    ByteBuf bytes(Batch batch) {
+    ByteBuf bytes(Batch batch, boolean transactional) {
         ByteBuf built = bytes;
         if (built == null) {
             ByteBuffer b = builder.build(batch.producerId(), batch.producerEpoch(), batch.sequence());
+            if (transactional) {
+                BatchHeader.setProducer(b, 0, batch.producerId(), batch.producerEpoch(), batch.sequence(), true);
+            }
             built = Unpooled.wrappedBuffer(b.array(), b.arrayOffset(), b.limit());
             bytes = built;
             return built;

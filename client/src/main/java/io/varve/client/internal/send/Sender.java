@@ -13,7 +13,6 @@ import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.InternalErrors;
 import io.varve.client.internal.NodeAddress;
 import io.varve.client.internal.ProducerSettings;
-import io.varve.client.internal.TopicViews;
 import io.varve.client.internal.producer.Batch;
 import io.varve.client.internal.producer.CoreSettings;
 import io.varve.client.internal.producer.ProducerCore;
@@ -23,7 +22,6 @@ import io.varve.proto.v1.BatchResult;
 import io.varve.proto.v1.InitProducerRequest;
 import io.varve.proto.v1.ProduceResponse;
 import io.varve.proto.v1.ProduceServiceGrpc;
-import io.varve.proto.v1.TopicMetadata;
 import io.varve.record.BatchCodec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * Drives the core: its thread takes messages, tells the core the time, and does what the core asks for. <i>Confined to
  * its thread</i>, but for what posts.
  */
-final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, TopicBuffers.SenderPort, Runnable {
+final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.SenderPort, Runnable {
     private static final Logger log = LoggerFactory.getLogger(Sender.class);
 
     /** A node that was asked to answer in the request timeout gets this much longer before the stream is broken. */
@@ -59,11 +57,15 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
     private final Map<String, TopicBuffers> topics;
     private final Set<RecordBatch> incomplete = ConcurrentHashMap.newKeySet();
     private final ProducerCore core;
+    private final TopicDiscovery discovery;
+    private final @Nullable TransactionCalls transactions;
     private final Mailbox<Runnable> mailbox = new Mailbox<>();
     private final Map<Integer, ProduceCall> streams = new HashMap<>();
     private final List<RecordBatch> looked = new ArrayList<>();
     private final AtomicBoolean hurrying = new AtomicBoolean();
     private volatile boolean stopped; // written by the thread only
+    private volatile CompletableFuture<Void> transactionEnded = CompletableFuture.completedFuture(null);
+    private boolean committing;
     private @Nullable CompletableFuture<Void> finished;
     private long lastNoticeNanos = System.nanoTime() - Duration.ofSeconds(1).toNanos();
 
@@ -74,7 +76,9 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
             ProducerBuffer budget,
             BufferBackpressure room,
             Counts counts,
-            Map<String, TopicBuffers> topics) {
+            Map<String, TopicBuffers> topics,
+            @Nullable TransactionCalls transactions) {
+        this.transactions = transactions;
         this.context = context;
         this.settings = settings;
         this.callbacks = callbacks;
@@ -82,15 +86,23 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
         this.room = room;
         this.counts = counts;
         this.topics = topics;
-        this.core = new ProducerCore(
-                new CoreSettings(
-                        settings.idempotent(),
-                        settings.acks() != Acks.NONE,
-                        5,
-                        settings.deliveryTimeout().toNanos(),
-                        context.settings().requestTimeout().plus(ANSWER_GRACE).toNanos(),
-                        Cluster.UNKNOWN_TOPIC_GRACE.toNanos()),
-                this);
+        CoreSettings limits = new CoreSettings(
+                settings.idempotent(),
+                settings.acks() != Acks.NONE,
+                5,
+                settings.deliveryTimeout().toNanos(),
+                context.settings().requestTimeout().plus(ANSWER_GRACE).toNanos(),
+                Cluster.UNKNOWN_TOPIC_GRACE.toNanos());
+        this.core = transactions == null ? new ProducerCore(limits, this) : ProducerCore.transactional(limits, this);
+        BatchCodec codec = BatchCodec.valueOf(settings.codec().name());
+        this.discovery = new TopicDiscovery(
+                context,
+                mailbox,
+                core,
+                topics,
+                (topic, partition) -> new PartitionBuffer(topic, partition, codec, budget, incomplete),
+                callbacks,
+                counts);
     }
 
     /** Batches that were opened and whose waiters were not all told yet. */
@@ -119,6 +131,42 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
                 core.flush(System.nanoTime());
             });
         }
+    }
+
+    @Override
+    public void ask(TopicBuffers topic) {
+        discovery.ask(topic);
+    }
+
+    void beginTransaction(long producerId, short epoch) {
+        mailbox.post(() -> core.beginTransaction(producerId, epoch, System.nanoTime()));
+    }
+
+    /** The transaction's records linger no longer, including those that still wait for their topic's metadata. */
+    void flushTransaction() {
+        mailbox.post(() -> {
+            committing = true;
+            core.flushTransaction(System.nanoTime());
+        });
+    }
+
+    void abandonTransaction(ErrorDetails error) {
+        mailbox.post(() -> core.abandonTransaction(error));
+    }
+
+    /** The future completes when all earlier messages have been handled, or the thread has stopped. */
+    CompletableFuture<Void> endTransaction() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        transactionEnded = done;
+        mailbox.post(() -> {
+            committing = false;
+            core.endTransaction(System.nanoTime());
+            done.complete(null);
+        });
+        if (stopped) {
+            done.complete(null);
+        }
+        return done;
     }
 
     /**
@@ -173,26 +221,12 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
         });
     }
 
-    /** Takes leaders in as soon as the client knows of them, whether asked for or not. */
-    @Override
-    public void changed(Set<String> names) {
-        mailbox.post(() -> {
-            for (String name : names) {
-                TopicBuffers topic = topics.get(name);
-                TopicMetadata known = context.cluster().known(name);
-                if (topic != null && known != null && !stopped) {
-                    publish(topic, known);
-                }
-            }
-        });
-    }
-
     // ---- the thread ----
 
     @Override
     public void run() {
         try {
-            context.cluster().tell(this);
+            discovery.start();
             while (!stopped) {
                 Runnable message = mailbox.take();
                 if (message != null) {
@@ -225,7 +259,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
             log.error("the producer could not shut down cleanly after the fatal error", e);
         }
         room.close(why);
-        topics.values().forEach(topic -> failUnrouted(topic, why));
+        topics.values().forEach(topic -> discovery.failUnrouted(topic, why));
         VarveException error = Exceptions.of(why.withOutcome(Outcome.INDETERMINATE));
         for (RecordBatch batch : incomplete) {
             callbacks.run(() -> {
@@ -247,7 +281,9 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
         long now = System.nanoTime();
         long due = !open.present()
                 ? Long.MAX_VALUE
-                : open.hurried() ? now : open.openedNanos() + settings.linger().toNanos();
+                : open.hurried() || committing
+                        ? now
+                        : open.openedNanos() + settings.linger().toNanos();
         long deadline =
                 open.present() ? open.openedNanos() + settings.deliveryTimeout().toNanos() : Long.MAX_VALUE;
         List<Batch> full = new ArrayList<>(looked.size());
@@ -259,7 +295,8 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
         return new Batch(
                 batch,
                 batch.count(),
-                batch.openedNanos + settings.deliveryTimeout().toNanos());
+                batch.openedNanos + settings.deliveryTimeout().toNanos(),
+                batch.expectedEndOffset);
     }
 
     private void take(ProduceCall stream, ProduceResponse response) {
@@ -272,12 +309,22 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
             if (flight == null) {
                 notice(stream, result);
             } else if (result.hasError()) {
-                ErrorDetails error = Errors.of(result.getError());
-                core.refused(flight, error, now);
-                context.cluster().learnFrom(error);
+                refused(flight, Errors.of(result.getError()), now);
             } else {
                 core.stored(flight, result.getBaseOffset(), result.getLogAppendTimeMs(), now);
             }
+        }
+    }
+
+    private void refused(SendAttempt flight, ErrorDetails error, long now) {
+        if (transactions != null && TransactionCalls.isStaleEpoch(error)) {
+            Batch batch = flight.batch();
+            var unused = transactions
+                    .explainStaleEpoch(batch.producerId(), batch.producerEpoch())
+                    .thenAccept(cause -> mailbox.post(() -> core.refused(flight, cause, System.nanoTime())));
+        } else {
+            core.refused(flight, error, now);
+            context.cluster().learnFrom(error);
         }
     }
 
@@ -298,11 +345,12 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
             return;
         }
         stopped = true;
+        transactionEnded.complete(null);
         room.close(why);
         topics.values().forEach(TopicBuffers::close);
-        context.cluster().forget(this);
+        discovery.stop();
         for (TopicBuffers topic : topics.values()) {
-            failUnrouted(topic, why);
+            discovery.failUnrouted(topic, why);
             for (PartitionBuffer buffer : topic.partitions()) {
                 lookAt(buffer);
             }
@@ -315,58 +363,6 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
         }
         streams.clear();
         tellIfFinished();
-    }
-
-    // ---- topics that are not known yet ----
-
-    @Override
-    public void ask(TopicBuffers topic) {
-        mailbox.post(() -> {
-            context.cluster().follow(topic.topic);
-            context.cluster()
-                    .refresh(topic.topic)
-                    .whenComplete((metadata, failure) -> mailbox.post(() -> learned(topic, metadata, failure)));
-        });
-    }
-
-    private void learned(TopicBuffers topic, @Nullable TopicMetadata metadata, @Nullable Throwable failure) {
-        long now = System.nanoTime();
-        if (metadata == null) {
-            topic.missingSinceNanos = 0;
-            ErrorDetails error = failure == null
-                    ? Errors.network("the node sent no metadata", Outcome.NOT_APPLIED)
-                    : ClientContext.asVarveException(failure).details();
-            failUnrouted(topic, error.withOutcome(Outcome.NOT_APPLIED));
-        } else if (metadata.hasError()) {
-            topic.missingSinceNanos = topic.missingSinceNanos == 0 ? now : topic.missingSinceNanos;
-            if (metadata.getError().getRetriable()
-                    && now - topic.missingSinceNanos < Cluster.UNKNOWN_TOPIC_GRACE.toNanos()
-                    && !stopped) {
-                // A topic that was just created takes a moment to be known everywhere.
-                context.timer().after(100_000_000, () -> ask(topic));
-            } else {
-                topic.missingSinceNanos = 0;
-                failUnrouted(topic, Errors.of(metadata.getError()).withOutcome(Outcome.NOT_APPLIED));
-            }
-        } else {
-            publish(topic, metadata);
-        }
-    }
-
-    private void publish(TopicBuffers topic, TopicMetadata metadata) {
-        core.metadata(TopicViews.of(metadata), System.nanoTime());
-        BatchCodec codec = BatchCodec.valueOf(settings.codec().name());
-        topic.publish(
-                metadata,
-                partition -> new PartitionBuffer(topic.topic, partition, codec, budget, incomplete),
-                (waiter, error) -> callbacks.run(() -> {
-                    counts.recordsFailed.increment();
-                    Waiters.failed(waiter, error);
-                }));
-    }
-
-    private void failUnrouted(TopicBuffers topic, ErrorDetails error) {
-        topic.giveUp(Exceptions.of(error), callbacks, counts);
     }
 
     // ---- the core's port ----
@@ -398,6 +394,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
                 address,
                 settings.acks(),
                 Math.toIntExact(context.settings().requestTimeout().toMillis()),
+                transactions == null ? "" : transactions.id(),
                 this);
         streams.put(node, stream);
         stream.open(context.connections());
@@ -410,7 +407,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
             throw new IllegalStateException("cannot send a batch to node " + node + ": there is no stream to it");
         }
         RecordBatch batch = (RecordBatch) flight.batch().content();
-        ByteBuf bytes = batch.bytes(flight.batch());
+        ByteBuf bytes = batch.bytes(flight.batch(), transactions != null);
         counts.batchesSent.increment();
         counts.bytesSent.add(bytes.readableBytes());
         if (flight.batch().attempts() > 1) {
@@ -430,19 +427,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, Cluster.News, To
 
     @Override
     public void refreshMetadata(String topic) {
-        context.cluster()
-                .refresh(topic)
-                .whenComplete((metadata, failure) -> mailbox.post(() -> {
-                    TopicBuffers buffers = topics.get(topic);
-                    if (metadata == null) {
-                        core.metadataFailed(
-                                topic, ClientContext.asVarveException(failure).details(), System.nanoTime());
-                    } else if (buffers != null && !metadata.hasError()) {
-                        publish(buffers, metadata);
-                    } else {
-                        core.metadata(TopicViews.of(metadata), System.nanoTime());
-                    }
-                }));
+        discovery.refresh(topic);
     }
 
     @Override

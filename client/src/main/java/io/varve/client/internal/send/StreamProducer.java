@@ -2,8 +2,10 @@
 package io.varve.client.internal.send;
 
 import io.varve.client.Acks;
+import io.varve.client.ConditionalAppend;
 import io.varve.client.ErrorCode;
 import io.varve.client.Header;
+import io.varve.client.Outcome;
 import io.varve.client.PartitionInfo;
 import io.varve.client.Producer;
 import io.varve.client.ProducerMetrics;
@@ -11,6 +13,7 @@ import io.varve.client.ProducerRecord;
 import io.varve.client.RecordMetadata;
 import io.varve.client.SendCallback;
 import io.varve.client.Serde;
+import io.varve.client.Transaction;
 import io.varve.client.VarveException;
 import io.varve.client.errors.SerializationException;
 import io.varve.client.internal.ClientContext;
@@ -18,6 +21,9 @@ import io.varve.client.internal.Daemons;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.ProducerSettings;
+import io.varve.client.internal.TransactionSettings;
+import io.varve.proto.v1.GetServerInfoRequest;
+import io.varve.proto.v1.MetadataServiceGrpc;
 import io.varve.proto.v1.PartitionMetadata;
 import io.varve.proto.v1.TopicMetadata;
 import io.varve.record.RecordHeader;
@@ -36,6 +42,7 @@ import org.jspecify.annotations.Nullable;
 
 /** {@link Producer} over Produce streams. <i>Thread-safe.</i> */
 public final class StreamProducer<K, V> implements Producer<K, V> {
+    private static final int CONDITIONAL_APPEND_LEVEL = 5;
     private static final Duration THREADS_END = Duration.ofSeconds(5);
 
     private final ClientContext context;
@@ -50,8 +57,15 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
     private final Sender sender;
     private final Thread thread;
     private final AtomicBoolean closed = new AtomicBoolean();
+    private final @Nullable ProducerTransactions<K, V> transactions;
+    private volatile boolean conditionsSupported;
 
-    public StreamProducer(ClientContext context, ProducerSettings settings, Serde<K> keySerde, Serde<V> valueSerde) {
+    public StreamProducer(
+            ClientContext context,
+            ProducerSettings settings,
+            @Nullable TransactionSettings transactional,
+            Serde<K> keySerde,
+            Serde<V> valueSerde) {
         this.context = context;
         this.settings = settings;
         this.keySerde = keySerde;
@@ -60,7 +74,17 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         this.room = new BufferBackpressure(budget, settings.waitPolicy());
         String name = context.threadName("producer");
         this.callbacks = new Callbacks(name + "-callbacks");
-        this.sender = new Sender(context, settings, callbacks, budget, room, counts, topics);
+        TransactionCalls calls = transactional == null ? null : new TransactionCalls(context, transactional);
+        this.sender = new Sender(context, settings, callbacks, budget, room, counts, topics, calls);
+        this.transactions = calls == null
+                ? null
+                : new ProducerTransactions<>(
+                        context,
+                        calls,
+                        sender,
+                        callbacks,
+                        settings.deliveryTimeout(),
+                        (record, callback) -> buffer(record, callback, false));
         this.thread = Daemons.named(name).newThread(sender);
         sender.mailbox().readBy(thread);
         context.opened(this);
@@ -87,7 +111,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
 
     @Override
     public RecordMetadata sendSync(ProducerRecord<K, V> record) {
-        forbidInCallback("sendSync");
+        callbacks.forbid("sendSync");
         CompletableFuture<RecordMetadata> future = new CompletableFuture<>();
         VarveException error = take(record, future, true);
         if (error != null) {
@@ -105,10 +129,108 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         return futures;
     }
 
-    private @Nullable VarveException take(ProducerRecord<K, V> record, Object waiter, boolean hurry) {
+    @Override
+    public Transaction<K, V> begin() {
+        requireOpen();
+        if (transactions == null) {
+            throw new IllegalStateException(
+                    "begin requires a transactional id: build the producer with transactionalId(...)");
+        }
+        return transactions.begin();
+    }
+
+    @Override
+    public CompletableFuture<RecordMetadata> sendIf(ConditionalAppend<K, V> append) {
+        requireOpen();
+        if (!settings.idempotent() || transactions != null) {
+            throw new IllegalStateException(
+                    "a conditional append requires an idempotent producer with acks=all and without a transactional id");
+        }
+        try {
+            requireConditions();
+            ConditionalBatch batch = new ConditionalBatch(
+                    append.expectedOffset(),
+                    append.records().stream().map(this::serialize).toList());
+            VarveException error = buffers(append.records().get(0).topic()).add(batch);
+            if (error != null) {
+                throw error;
+            }
+            return batch.result;
+        } catch (VarveException e) {
+            counts.recordsFailed.add(append.records().size());
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    @Override
+    public RecordMetadata sendIfSync(ConditionalAppend<K, V> append) {
+        callbacks.forbid("sendIfSync");
+        return ClientContext.await(sendIf(append));
+    }
+
+    /** T24: an older node would ignore the condition. A feature level never falls, so one answer is enough. */
+    private void requireConditions() {
+        if (conditionsSupported) {
+            return;
+        }
+        int level;
+        try {
+            level = ClientContext.await(context.cluster()
+                            .askAny(
+                                    MetadataServiceGrpc.getGetServerInfoMethod(),
+                                    GetServerInfoRequest.getDefaultInstance(),
+                                    true))
+                    .getFeatureLevel();
+        } catch (VarveException e) {
+            throw Exceptions.of(e.details().withOutcome(Outcome.NOT_APPLIED));
+        }
+        if (level < CONDITIONAL_APPEND_LEVEL) {
+            throw Exceptions.of(Errors.local(
+                    ErrorCode.UNIMPLEMENTED,
+                    "UNSUPPORTED_VERSION",
+                    "a conditional append requires feature level " + CONDITIONAL_APPEND_LEVEL
+                            + ", but the cluster is at level " + level,
+                    "upgrade all nodes, and raise the feature level"));
+        }
+        conditionsSupported = true;
+    }
+
+    private ConditionalBatch.Item serialize(ProducerRecord<K, V> record) {
+        try {
+            K key = record.key();
+            V value = record.value();
+            return new ConditionalBatch.Item(
+                    record.partition(),
+                    timestampMs(record),
+                    TopicBuffers.copy(key == null ? null : keySerde.serialize(record.topic(), key)),
+                    TopicBuffers.copy(value == null ? null : valueSerde.serialize(record.topic(), value)),
+                    headers(record.headers()));
+        } catch (RuntimeException e) {
+            throw notSerialized(record.topic(), e);
+        }
+    }
+
+    private static long timestampMs(ProducerRecord<?, ?> record) {
+        Long given = record.timestampMs();
+        return given == null ? System.currentTimeMillis() : given;
+    }
+
+    private void requireOpen() {
         if (closed.get()) {
             throw new IllegalStateException("the producer is closed");
         }
+    }
+
+    private @Nullable VarveException take(ProducerRecord<K, V> record, Object waiter, boolean hurry) {
+        if (transactions != null) {
+            throw new IllegalStateException("the producer has the transactional id " + transactions.id()
+                    + ", so it sends only in transactions: call begin(), and send through the Transaction");
+        }
+        return buffer(record, waiter, hurry);
+    }
+
+    private @Nullable VarveException buffer(ProducerRecord<K, V> record, Object waiter, boolean hurry) {
+        requireOpen();
         String topic = record.topic();
         byte[] key;
         byte[] value;
@@ -120,16 +242,8 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         } catch (RuntimeException e) {
             return notSerialized(topic, e);
         }
-        Long timestamp = record.timestampMs();
         VarveException error = buffers(topic)
-                .add(
-                        record.partition(),
-                        timestamp == null ? System.currentTimeMillis() : timestamp,
-                        key,
-                        value,
-                        headers(record.headers()),
-                        waiter,
-                        hurry);
+                .add(record.partition(), timestampMs(record), key, value, headers(record.headers()), waiter, hurry);
         if (error != null) {
             counts.recordsFailed.increment();
         }
@@ -162,7 +276,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
 
     @Override
     public void flush() {
-        forbidInCallback("flush");
+        callbacks.forbid("flush");
         try {
             flush(Long.MAX_VALUE);
         } catch (InterruptedException e) {
@@ -249,7 +363,11 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         try {
             if (!callbacks.isCurrentThread()) {
                 long start = System.nanoTime();
-                flush(timeout.toNanos());
+                if (transactions != null) {
+                    transactions.finish(timeout.toNanos());
+                } else {
+                    flush(timeout.toNanos());
+                }
                 if (settings.acks() == Acks.NONE) { // what was handed to the connections is still on its way
                     await(sender.finish(), start, timeout.toNanos());
                 }
@@ -260,15 +378,11 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
             sender.stop(TopicBuffers.closed());
             Thread.currentThread().interrupt();
         } finally {
+            if (transactions != null) {
+                transactions.shutDown(TopicBuffers.closed());
+            }
             callbacks.close(THREADS_END);
             context.closed(this);
-        }
-    }
-
-    private void forbidInCallback(String what) {
-        if (callbacks.isCurrentThread()) {
-            throw new IllegalStateException(
-                    what + " would deadlock inside a send callback: call it from another thread");
         }
     }
 }

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -90,8 +91,52 @@ final class TopicBuffers {
                 : append(known, partition, timestampMs, key, value, headers, waiter, hurry, false);
     }
 
+    /** Takes a conditional append, or returns why not. */
+    @Nullable
+    VarveException add(ConditionalBatch records) {
+        int bytes = Math.min(records.sizeUpperBound(), maxBatchBytes);
+        VarveException full = room.reserve(bytes, sender::hurry);
+        if (full != null) {
+            return full;
+        }
+        if (partitions == null && keep(new KeptRecord(null, 0, null, null, List.of(), records, bytes, true))) {
+            return null;
+        }
+        PartitionBuffer[] known = partitions;
+        try {
+            return known == null ? Exceptions.of(room.closedBy()) : append(known, records);
+        } finally {
+            budget.release(bytes);
+        }
+    }
+
+    private @Nullable VarveException append(PartitionBuffer[] known, ConditionalBatch records) {
+        SortedSet<Integer> numbers = records.partitions(known.length);
+        if (numbers.size() != 1) {
+            return Exceptions.of(ConditionalBatch.notOnePartition(topic, numbers));
+        }
+        if (numbers.first() >= known.length) {
+            return Exceptions.of(Reasons.missingPartition(topic, numbers.first(), known.length));
+        }
+        if (compacted && records.items.stream().anyMatch(item -> item.key() == null)) {
+            return Exceptions.of(withoutKey());
+        }
+        PartitionBuffer buffer = known[numbers.first()];
+        int needed = records.sizeUpperBound();
+        int bytes = Math.min(needed, maxBatchBytes);
+        budget.reserve(bytes); // The caller has waited for this memory.
+        PartitionBuffer.Append result = buffer.append(records, bytes);
+        sender.look(buffer);
+        return switch (result) {
+            case CLOSED -> Exceptions.of(room.closedBy());
+            case TOO_LARGE ->
+                Exceptions.of(tooLarge("a conditional append of up to " + needed + " bytes", needed, bytes));
+            default -> null;
+        };
+    }
+
     /** The application may reuse its arrays as soon as the send returns. */
-    private static byte @Nullable [] copy(byte @Nullable [] bytes) {
+    static byte @Nullable [] copy(byte @Nullable [] bytes) {
         return bytes == null ? null : bytes.clone();
     }
 
@@ -172,7 +217,10 @@ final class TopicBuffers {
                     reserved = batchBytes;
                 }
                 case TOO_LARGE -> {
-                    return Exceptions.of(tooLarge(key, needed, batchBytes));
+                    return Exceptions.of(tooLarge(
+                            "a record of up to " + needed + " bytes, " + RecordLabel.key(key) + ",",
+                            needed,
+                            batchBytes));
                 }
                 case CLOSED -> {
                     return Exceptions.of(room.closedBy());
@@ -211,8 +259,9 @@ final class TopicBuffers {
         }
         for (KeptRecord r : kept) {
             budget.release(r.reservedBytes);
-            VarveException error =
-                    append(now, r.partition, r.timestampMs, r.key, r.value, r.headers, r.waiter, r.hurry, true);
+            VarveException error = r.waiter instanceof ConditionalBatch records
+                    ? append(now, records)
+                    : append(now, r.partition, r.timestampMs, r.key, r.value, r.headers, r.waiter, r.hurry, true);
             if (error != null) {
                 refused.tell(r.waiter, error);
             }
@@ -260,12 +309,11 @@ final class TopicBuffers {
         return BatchBuilder.sizeUpperBound(key == null ? 0 : key.length, value == null ? 0 : value.length, headers);
     }
 
-    private ErrorDetails tooLarge(byte @Nullable [] key, int neededBytes, int limitBytes) {
+    private ErrorDetails tooLarge(String what, int neededBytes, int limitBytes) {
         return new ErrorDetails(
                 ErrorCode.INVALID_ARGUMENT,
                 "MESSAGE_TOO_LARGE",
-                "a record of up to " + neededBytes + " bytes, " + RecordLabel.key(key) + ", is larger than the "
-                        + limitBytes + " bytes that topic " + topic + " accepts in a batch",
+                what + " is larger than the " + limitBytes + " bytes that topic " + topic + " accepts in a batch",
                 "send smaller records, or increase the topic's max.message.bytes",
                 false,
                 Outcome.NOT_APPLIED,

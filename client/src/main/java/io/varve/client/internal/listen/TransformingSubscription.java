@@ -1,0 +1,412 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.client.internal.listen;
+
+import io.varve.client.ConsumerRecord;
+import io.varve.client.ConsumerRecords;
+import io.varve.client.ErrorCode;
+import io.varve.client.OffsetAndMetadata;
+import io.varve.client.Outcome;
+import io.varve.client.Producer;
+import io.varve.client.RebalanceListener;
+import io.varve.client.Subscription;
+import io.varve.client.SubscriptionStats;
+import io.varve.client.TopicPartition;
+import io.varve.client.Transaction;
+import io.varve.client.Transformer;
+import io.varve.client.VarveException;
+import io.varve.client.errors.WakeupException;
+import io.varve.client.internal.Backoff;
+import io.varve.client.internal.ClientContext;
+import io.varve.client.internal.consume.StreamConsumer;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Consumes, transforms and produces on one thread, and commits output and offsets in one transaction (I37). Between
+ * polls, every record before the consumer's positions is either committed or has its output in the open transaction.
+ * <i>Thread-safe</i>; fields without a comment belong to that thread.
+ */
+public final class TransformingSubscription<K, V, OK, OV> implements Subscription, RebalanceListener {
+    private static final Logger log = LoggerFactory.getLogger(TransformingSubscription.class);
+
+    private static final Backoff PAUSES = Backoff.upToMillis(1000);
+    private static final Duration IDLE_POLL = Duration.ofMillis(500);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
+
+    /** Reasons that are not retriable within a transaction, but do not affect the next one. */
+    private static final Set<String> NEXT_MAY_SUCCEED = Set.of(
+            "TRANSACTION_ABORTABLE",
+            "INVALID_PRODUCER_ID_MAPPING",
+            "OUT_OF_ORDER_SEQUENCE_NUMBER",
+            "UNKNOWN_PRODUCER_ID",
+            "UNKNOWN_MEMBER_ID",
+            "FENCED_MEMBER_EPOCH",
+            "STALE_MEMBER_EPOCH");
+
+    private final ClientContext context;
+    private final String group;
+    private final List<String> topics;
+    private final StreamConsumer<K, V> consumer;
+    private final Producer<OK, OV> producer;
+    private final Transformer<K, V, OK, OV> transformer;
+    private final long intervalNanos;
+    private final Thread thread;
+
+    private @Nullable Transaction<OK, OV> transaction;
+    private long commitAtNanos = System.nanoTime();
+    private int failuresInARow;
+    private boolean held;
+
+    /** The first uncommitted record of each partition that has one. Unlike the group's offsets, it always exists. */
+    private final Map<TopicPartition, Long> rewindTo = new HashMap<>();
+
+    private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
+
+    // Shared with other threads.
+    private final AtomicInteger uncommitted = new AtomicInteger();
+    private final AtomicLong done = new AtomicLong();
+    private final AtomicLong retries = new AtomicLong();
+    private final Queue<CompletableFuture<Void>> drains = new ConcurrentLinkedQueue<>();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private volatile boolean paused;
+    private volatile boolean closing;
+    private volatile @Nullable Throwable failure;
+
+    /** Starts at once, and takes over the consumer and the producer. */
+    public TransformingSubscription(
+            ClientContext context,
+            String group,
+            Collection<String> topics,
+            StreamConsumer<K, V> consumer,
+            Producer<OK, OV> producer,
+            Transformer<K, V, OK, OV> transformer,
+            Duration commitInterval) {
+        this.context = context;
+        this.group = group;
+        this.topics = List.copyOf(topics);
+        this.consumer = consumer;
+        this.producer = producer;
+        this.transformer = transformer;
+        this.intervalNanos = commitInterval.toNanos();
+        // It is not one of the client's own threads, on which a send would not wait for buffer memory.
+        this.thread = new Thread(this::run, context.threadName("transformer"));
+        thread.setDaemon(true);
+        context.opened(this);
+        context.closed(consumer);
+        context.closed(producer);
+        thread.start();
+    }
+
+    // ---- the subscription's thread
+
+    private void run() {
+        try {
+            // This fences a predecessor with the same id, whose open transaction would delay the first offset fetch.
+            while (!closing && begin() == null) {
+                pauseAfterFailure();
+            }
+            abortAndRewind();
+            consumer.subscribe(topics, this);
+            while (!closing) {
+                step();
+            }
+        } catch (Throwable e) { // including the transformer's errors, because the application waits for the end
+            failure = e;
+        } finally {
+            end();
+        }
+    }
+
+    private void step() throws Exception {
+        hold();
+        if (!transform(poll())) {
+            pauseAfterFailure();
+            return;
+        }
+        boolean draining = paused && !drains.isEmpty();
+        if (!draining && System.nanoTime() - commitAtNanos < 0) {
+            return;
+        }
+        if (!commit(Map.of())) {
+            pauseAfterFailure();
+        } else if (draining) {
+            for (CompletableFuture<Void> drain = drains.poll(); drain != null; drain = drains.poll()) {
+                drain.complete(null);
+            }
+        }
+    }
+
+    private void hold() {
+        boolean before = held;
+        held = paused;
+        if (held && !before) {
+            consumer.pause(consumer.assignment());
+        } else if (before && !held) {
+            consumer.resume(consumer.paused());
+        }
+    }
+
+    private ConsumerRecords<K, V> poll() {
+        try {
+            return consumer.poll(transaction == null ? IDLE_POLL : Duration.ofNanos(commitAtNanos - System.nanoTime()));
+        } catch (WakeupException e) {
+            log.trace("the poll was woken up", e);
+        } catch (VarveException e) {
+            if (!e.isRetriable() || failure != null) {
+                throw e;
+            }
+            log.warn("group {}: the subscription is stalled and keeps retrying: {}", group, e.getMessage());
+        }
+        return new ConsumerRecords<>(Map.of());
+    }
+
+    /** Returns false if it has rewound the consumer before the end of the records. */
+    private boolean transform(ConsumerRecords<K, V> records) throws Exception {
+        Map<TopicPartition, Long> unprocessed = new HashMap<>();
+        for (TopicPartition partition : records.partitions()) {
+            unprocessed.put(partition, records.records(partition).get(0).offset());
+        }
+        unprocessed.forEach(rewindTo::putIfAbsent);
+        for (TopicPartition partition : records.partitions()) {
+            for (ConsumerRecord<K, V> record : records.records(partition)) {
+                // A slow transformer commits within one poll's records, or its transaction would time out.
+                if (transaction != null && (closing || System.nanoTime() - commitAtNanos >= 0)) {
+                    unprocessed.put(partition, record.offset());
+                    if (!commit(unprocessed)) {
+                        return false;
+                    }
+                }
+                Transaction<OK, OV> open = closing ? null : begin();
+                if (open == null) {
+                    rewind();
+                    return false;
+                }
+                transformer.transform(record, open::send);
+                uncommitted.incrementAndGet();
+            }
+            unprocessed.remove(partition);
+        }
+        return true;
+    }
+
+    /** Returns the open transaction or a new one, or null after a failure that may pass. */
+    private @Nullable Transaction<OK, OV> begin() {
+        if (transaction == null) {
+            try {
+                transaction = producer.begin();
+                commitAtNanos = System.nanoTime() + intervalNanos;
+            } catch (VarveException e) {
+                survive(e, "a transaction could not begin");
+            }
+        }
+        return transaction;
+    }
+
+    /**
+     * Commits the output so far with the consumer's positions. If that fails, it aborts, rewinds and returns false.
+     *
+     * @param unprocessed the first record of each partition that was polled but not transformed
+     */
+    private boolean commit(Map<TopicPartition, Long> unprocessed) {
+        Map<TopicPartition, OffsetAndMetadata> offsets = consumer.positions();
+        unprocessed.forEach((partition, offset) -> offsets.replace(partition, OffsetAndMetadata.of(offset)));
+        offsets.entrySet().removeAll(committed.entrySet());
+        if (transaction == null && offsets.isEmpty()) {
+            return true;
+        }
+        Transaction<OK, OV> open = begin();
+        if (open == null) {
+            return false;
+        }
+        try {
+            open.commitOffsets(offsets, consumer.groupMetadata());
+            commitUntilKnown(open);
+        } catch (VarveException e) {
+            survive(e, "the transaction is aborted, and its records will be transformed again");
+            abortAndRewind();
+            return false;
+        }
+        transaction = null;
+        committed.putAll(offsets);
+        rewindTo.clear();
+        rewindTo.putAll(unprocessed);
+        done.addAndGet(uncommitted.getAndSet(0));
+        failuresInARow = 0;
+        return true;
+    }
+
+    private void commitUntilKnown(Transaction<OK, OV> open) {
+        while (true) {
+            try {
+                open.commit();
+                return;
+            } catch (VarveException e) {
+                if (e.outcome() == Outcome.NOT_APPLIED) {
+                    throw e;
+                }
+                if (closing || !e.isRetriable()) {
+                    throw fatal(e);
+                }
+                log.warn("group {}: the subscription keeps retrying its commit: {}", group, e.getMessage());
+            }
+        }
+    }
+
+    private void abortAndRewind() {
+        Transaction<OK, OV> open = transaction;
+        transaction = null;
+        retries.addAndGet(uncommitted.getAndSet(0));
+        rewind();
+        try {
+            if (open != null) {
+                open.close();
+            }
+        } catch (VarveException e) {
+            survive(e, "the abort failed, and will be repeated before the next transaction");
+        }
+    }
+
+    private void rewind() {
+        rewindTo.keySet().retainAll(consumer.assignment());
+        rewindTo.forEach(consumer::seek);
+        rewindTo.clear();
+    }
+
+    /** Logs a failure that a later transaction may not have, and throws any other. */
+    private void survive(VarveException e, String consequence) {
+        boolean mayPass = (e.isRetriable() && e.code() != ErrorCode.NOT_FOUND) || NEXT_MAY_SUCCEED.contains(e.reason());
+        if (failure != null || !mayPass) {
+            throw fatal(e);
+        }
+        log.warn("group {}: {}: {}", group, consequence, e.getMessage());
+    }
+
+    private VarveException fatal(VarveException e) {
+        if (failure == null) {
+            failure = e;
+        }
+        return e;
+    }
+
+    private void pauseAfterFailure() {
+        if (!closing) {
+            LockSupport.parkNanos(PAUSES.nanos(++failuresInARow));
+        }
+    }
+
+    @Override
+    public void onAssigned(Collection<TopicPartition> partitions) {
+        if (held) {
+            consumer.pause(partitions);
+        }
+    }
+
+    /** The next owner resumes at the committed offsets, so the transaction ends first. */
+    @Override
+    public void onRevoked(Collection<TopicPartition> partitions) {
+        if (failure == null) {
+            commit(Map.of());
+        }
+        committed.keySet().removeAll(partitions);
+    }
+
+    @Override
+    public void onLost(Collection<TopicPartition> partitions) {
+        committed.keySet().removeAll(partitions);
+        if (failure == null) {
+            abortAndRewind();
+        }
+    }
+
+    /** Closing the consumer commits, unless the subscription has failed; closing the producer aborts what is left. */
+    private void end() {
+        try {
+            consumer.close();
+        } catch (RuntimeException e) {
+            log.warn("group {}: the consumer did not close cleanly", group, e);
+        } finally {
+            producer.close();
+            context.closed(this);
+            uncommitted.set(0);
+            Throwable why = failure;
+            if (why == null) {
+                ended.complete(null);
+            } else {
+                log.error("group {}: the transformation of {} failed and has ended", group, topics, why);
+                ended.completeExceptionally(why);
+            }
+        }
+    }
+
+    // ---- any thread
+
+    @Override
+    public void pause() {
+        paused = true;
+        consumer.wakeup();
+    }
+
+    @Override
+    public void resume() {
+        paused = false;
+        consumer.wakeup();
+    }
+
+    @Override
+    public boolean drain(Duration timeout) {
+        if (Thread.currentThread() == thread) {
+            throw new IllegalStateException("drain would deadlock inside the transformer: call it from another thread");
+        }
+        CompletableFuture<Void> drained = new CompletableFuture<>();
+        drains.add(drained);
+        pause();
+        try {
+            CompletableFuture.anyOf(drained, ended).get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            return drained.isDone();
+        } catch (InterruptedException e) {
+            throw ClientContext.interrupted("draining a subscription");
+        } catch (ExecutionException | TimeoutException e) {
+            drains.remove(drained);
+            return false;
+        }
+    }
+
+    @Override
+    public SubscriptionStats stats() {
+        return new SubscriptionStats(done.get(), retries.get(), 0, 0, uncommitted.get());
+    }
+
+    @Override
+    public CompletableFuture<Void> ended() {
+        return ended.copy();
+    }
+
+    @Override
+    public void close() {
+        closing = true;
+        consumer.wakeup();
+        if (Thread.currentThread() != thread) {
+            try {
+                thread.join(CLOSE_TIMEOUT.toMillis());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.client.internal.producer;
+
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The core's streams, by node. <i>Confined to the core's thread.</i> */
+final class NodeLinks {
+    private final Map<Integer, NodeLink> links = new TreeMap<>();
+    private final CoreSettings settings;
+    private final ProducerPort port;
+    private final NextDeadline alarm;
+
+    NodeLinks(CoreSettings settings, ProducerPort port, NextDeadline alarm) {
+        this.settings = settings;
+        this.port = port;
+        this.alarm = alarm;
+    }
+
+    NodeLink to(int node) {
+        return links.computeIfAbsent(node, NodeLink::new);
+    }
+
+    /** Returns when the link to a node may be used again, if that is only a matter of time. */
+    long nextChanceNanos(int node, long now) {
+        NodeLink link = links.get(node);
+        return link == null ? PartitionQueue.NEVER : link.nextChanceNanos(now);
+    }
+
+    /**
+     * Resets each stream whose response is overdue. That includes a stream whose responses no longer count because the
+     * leader moved: until it ends, it may still read the bytes of its batches.
+     */
+    void resetSilent(long now) {
+        for (NodeLink link : links.values()) {
+            long since = link.silentSinceNanos();
+            boolean up = link.state == NodeLink.State.READY || link.state == NodeLink.State.BUSY;
+            if (since == PartitionQueue.NEVER || !up) {
+                continue;
+            }
+            if (now - since >= settings.requestTimeoutNanos()) {
+                link.state = NodeLink.State.RESETTING;
+                port.reset(link.node);
+            } else {
+                alarm.at(since + settings.requestTimeoutNanos());
+            }
+        }
+    }
+}

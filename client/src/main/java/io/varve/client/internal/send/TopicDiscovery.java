@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.client.internal.send;
+
+import io.varve.client.ErrorDetails;
+import io.varve.client.Outcome;
+import io.varve.client.internal.ClientContext;
+import io.varve.client.internal.Cluster;
+import io.varve.client.internal.Errors;
+import io.varve.client.internal.Exceptions;
+import io.varve.client.internal.TopicViews;
+import io.varve.client.internal.producer.ProducerCore;
+import io.varve.proto.v1.TopicMetadata;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the partitions of a producer's topics, and passes their metadata to the core and to the buffers. <i>Confined to
+ * the sender thread</i>, except for the methods that only post.
+ */
+final class TopicDiscovery implements Cluster.News {
+    private static final long RETRY_NANOS = 100_000_000;
+
+    /** Creates the buffer of a partition. */
+    interface BufferFactory {
+        PartitionBuffer create(String topic, int partition);
+    }
+
+    private final ClientContext context;
+    private final Mailbox<Runnable> mailbox;
+    private final ProducerCore core;
+    private final Map<String, TopicBuffers> topics;
+    private final BufferFactory buffers;
+    private final Callbacks callbacks;
+    private final Counts counts;
+    private boolean stopped;
+
+    TopicDiscovery(
+            ClientContext context,
+            Mailbox<Runnable> mailbox,
+            ProducerCore core,
+            Map<String, TopicBuffers> topics,
+            BufferFactory buffers,
+            Callbacks callbacks,
+            Counts counts) {
+        this.context = context;
+        this.mailbox = mailbox;
+        this.core = core;
+        this.topics = topics;
+        this.buffers = buffers;
+        this.callbacks = callbacks;
+        this.counts = counts;
+    }
+
+    void start() {
+        context.cluster().tell(this);
+    }
+
+    void stop() {
+        stopped = true;
+        context.cluster().forget(this);
+    }
+
+    /** Applies new leaders as soon as the client knows of them. It only posts. */
+    @Override
+    public void changed(Set<String> names) {
+        mailbox.post(() -> {
+            for (String name : names) {
+                TopicBuffers topic = topics.get(name);
+                TopicMetadata known = context.cluster().known(name);
+                if (topic != null && known != null && !stopped) {
+                    publish(topic, known);
+                }
+            }
+        });
+    }
+
+    /** Requests the partitions of a topic for records that wait for them. It only posts. */
+    void ask(TopicBuffers topic) {
+        mailbox.post(() -> {
+            context.cluster().follow(topic.topic);
+            context.cluster()
+                    .refresh(topic.topic)
+                    .whenComplete((metadata, failure) -> mailbox.post(() -> learned(topic, metadata, failure)));
+        });
+    }
+
+    /** Requests a topic's metadata for the core. */
+    void refresh(String topic) {
+        context.cluster()
+                .refresh(topic)
+                .whenComplete((metadata, failure) -> mailbox.post(() -> {
+                    TopicBuffers known = topics.get(topic);
+                    if (metadata == null) {
+                        core.metadataFailed(
+                                topic, ClientContext.asVarveException(failure).details(), System.nanoTime());
+                    } else if (known != null && !metadata.hasError()) {
+                        publish(known, metadata);
+                    } else {
+                        core.metadata(TopicViews.of(metadata), System.nanoTime());
+                    }
+                }));
+    }
+
+    private void learned(TopicBuffers topic, @Nullable TopicMetadata metadata, @Nullable Throwable failure) {
+        long now = System.nanoTime();
+        if (metadata == null) {
+            topic.missingSinceNanos = 0;
+            ErrorDetails error = failure == null
+                    ? Errors.network("the node sent no metadata", Outcome.NOT_APPLIED)
+                    : ClientContext.asVarveException(failure).details();
+            failUnrouted(topic, error.withOutcome(Outcome.NOT_APPLIED));
+        } else if (metadata.hasError()) {
+            topic.missingSinceNanos = topic.missingSinceNanos == 0 ? now : topic.missingSinceNanos;
+            if (metadata.getError().getRetriable()
+                    && now - topic.missingSinceNanos < Cluster.UNKNOWN_TOPIC_GRACE.toNanos()
+                    && !stopped) {
+                // A topic that was just created takes a moment to be known everywhere.
+                context.timer().after(RETRY_NANOS, () -> ask(topic));
+            } else {
+                topic.missingSinceNanos = 0;
+                failUnrouted(topic, Errors.of(metadata.getError()).withOutcome(Outcome.NOT_APPLIED));
+            }
+        } else {
+            publish(topic, metadata);
+        }
+    }
+
+    private void publish(TopicBuffers topic, TopicMetadata metadata) {
+        core.metadata(TopicViews.of(metadata), System.nanoTime());
+        topic.publish(
+                metadata,
+                partition -> buffers.create(topic.topic, partition),
+                (waiter, error) -> callbacks.run(() -> {
+                    counts.recordsFailed.increment();
+                    Waiters.failed(waiter, error);
+                }));
+    }
+
+    /** Fails the records that wait for the topic's partitions. */
+    void failUnrouted(TopicBuffers topic, ErrorDetails error) {
+        topic.giveUp(Exceptions.of(error), callbacks, counts);
+    }
+}
