@@ -198,6 +198,21 @@ class TransactionCompactionTest {
     }
 
     @Test
+    void shouldPassTheCheckAfterCompactionUnlessItsProgressIsDamaged() throws Exception {
+        replica.send(1, "a=aborted");
+        replica.end(1, ABORT);
+        replica.compact(5000);
+        assertThat(StorageCheck.of(replica.files, TransactionalLog.FOLDER).findings())
+                .isEmpty();
+
+        replica.files.flipBit(TransactionalLog.FOLDER.resolve("compaction"), 200);
+
+        assertThat(StorageCheck.of(replica.files, TransactionalLog.FOLDER).findings())
+                .extracting(StorageCheck.Finding::severity)
+                .containsExactly(StorageCheck.Severity.REBUILT);
+    }
+
+    @Test
     void shouldFailAReplayAtAMarkerWhoseOutcomeIsDamaged() throws Exception {
         replica.end(1, ABORT);
         replica.files.flipBit(

@@ -33,6 +33,10 @@ final class CompactionFile {
         return state.directory.resolve(NAME);
     }
 
+    static boolean isIntact(FileStore files, Path path) throws IOException {
+        return SmallFile.read(files, path, MAGIC).isPresent();
+    }
+
     CompactionMark mark() {
         return mark;
     }

@@ -106,6 +106,13 @@ public final class LogCheck {
             aborted(
                     log.resolve(name),
                     SegmentNames.offset(name, SegmentNames.ABORTED).getAsLong());
+        } else if (name.equals(CompactionFile.NAME)) {
+            if (!CompactionFile.isIntact(files, log.resolve(name))) {
+                rebuilt(
+                        log.resolve(name),
+                        "the progress of compaction cannot be read",
+                        "the next compaction pass rewrites it");
+            }
         } else if (!segment && !index && !name.equals(DamageMark.NAME)) {
             check.found(new Finding(
                     log.resolve(name),
