@@ -34,7 +34,8 @@ final class Workplace implements AutoCloseable {
 
     private final Path path;
     private final ExecutorService io = Executors.newFixedThreadPool(IO_THREADS);
-    private final DataDirectory data;
+    private final JournalSettings journal;
+    private DataDirectory data;
 
     /** Under the system property {@code varve.bench.directory}: the file system there is what is measured. */
     Workplace(JournalSettings journal) throws IOException {
@@ -43,9 +44,19 @@ final class Workplace implements AutoCloseable {
         DirectoryIdentity identity =
                 new DirectoryIdentity(new UUID(1, 1), 1, new UUID(2, 2), DirectoryIdentity.FORMAT_VERSION);
         DataDirectory.format(new RealFiles(), directory, identity);
-        data = DataDirectory.open(
+        this.journal = journal;
+        data = open(path, io, journal);
+    }
+
+    /** Opens the data directory again, after the caller has closed it. */
+    void reopen() throws IOException {
+        data = open(path, io, journal);
+    }
+
+    private static DataDirectory open(Path path, ExecutorService io, JournalSettings journal) throws IOException {
+        return DataDirectory.open(
                 new RealFiles(),
-                directory,
+                path.resolve("data"),
                 new DirectorySettings(IoPool.of(io), LogSettings.DEFAULT, InstantSource.system(), journal));
     }
 
