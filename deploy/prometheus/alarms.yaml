@@ -57,6 +57,11 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "consumer group {{ $labels.group }} has a lag of {{ $value }} s"}
+      - alert: VarveTransactionOpenTooLong
+        expr: max by (job, cluster, namespace, topic) (varve_partition_oldest_transaction_seconds and varve_partition_leading == 1) > 600
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "a transaction has blocked the committed readers of topic {{ $labels.topic }} for {{ $value }} s"}
       - alert: VarveFollowerBehind
         expr: max by (job, cluster, namespace, follower) (varve_partition_follower_lag_seconds) > 60
         for: 5m

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker;
 
-import io.varve.broker.transaction.TransactionOperations;
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.AdminOperations;
 import io.varve.broker.admin.MetadataWatchers;
@@ -16,6 +15,7 @@ import io.varve.broker.group.LocalGroups;
 import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
+import io.varve.broker.transaction.TransactionOperations;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.runtime.TaskWatch;
 import java.util.function.Supplier;
@@ -33,7 +33,8 @@ public record Broker(
         DataPlane data,
         AdminOperations admin,
         MetadataWatchers watchers,
-        Coordinators coordinators, Diagnostics diagnostics) {
+        Coordinators coordinators,
+        Diagnostics diagnostics) {
     /** The operations that coordinators serve. */
     public record Coordinators(GroupOperations groups, TransactionOperations transactions) {}
 
@@ -45,7 +46,6 @@ public record Broker(
         return coordinators.transactions();
     }
 
-
     /** Assembles the control side around the data plane. Closing {@link #watchers} stops the one thread that this starts. */
     public static Broker create(
             AdminContext context,
@@ -54,7 +54,8 @@ public record Broker(
             DataPlane data,
             PartitionLookup partitions,
             LocalGroups localGroups,
-            InternalTopicCreator offsetsTopic, TransactionOperations transactions,
+            InternalTopicCreator offsetsTopic,
+            TransactionOperations transactions,
             TaskWatch tasks) {
         var admin =
                 AdminOperations.create(context, access, data.queries(), new RecordDeletions(data), offsetsTopic::ready);
@@ -67,7 +68,9 @@ public record Broker(
                 authentication,
                 data,
                 admin,
-                watchers, new Coordinators(groups, transactions), new Diagnostics(context, groups));
+                watchers,
+                new Coordinators(groups, transactions),
+                new Diagnostics(context, groups, transactions, data.queries()));
     }
 
     /** The node calls this for every new image, on any thread. It never blocks. */

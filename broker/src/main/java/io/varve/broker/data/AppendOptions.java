@@ -2,6 +2,7 @@
 package io.varve.broker.data;
 
 import org.jspecify.annotations.Nullable;
+
 /**
  * How a batch is treated because of what is known about its client. <i>Immutable.</i>
  *
@@ -10,7 +11,11 @@ import org.jspecify.annotations.Nullable;
  * @param transactionalId null if the request has none; it is ignored for a batch that is not transactional
  * @param addsPartition whether a transactional batch adds its partition to the transaction (V2), or its producer must have done that (V1)
  */
-public record AppendOptions(boolean verifiesMaxTimestamp, boolean resumesSequence, @Nullable String transactionalId, boolean addsPartition) {
+public record AppendOptions(
+        boolean verifiesMaxTimestamp,
+        boolean resumesSequence,
+        @Nullable String transactionalId,
+        boolean addsPartition) {
     public static final AppendOptions DEFAULT = new AppendOptions(false, false);
 
     /** For a request without a transactional id. */

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import io.varve.storage.LogId;
-import io.varve.broker.transaction.TransactionAccess;
-import io.varve.replication.CoordinatorCheck;
-import io.varve.broker.transaction.WriteAdmissions;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
+import io.varve.broker.transaction.TransactionAccess;
+import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.Error;
@@ -23,9 +21,11 @@ import io.varve.record.ProducedHeader;
 import io.varve.record.Recompression;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
+import io.varve.replication.CoordinatorCheck;
 import io.varve.replication.Partition;
 import io.varve.replication.RejectReason;
 import io.varve.storage.Chunk;
+import io.varve.storage.LogId;
 import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
 import java.util.Objects;
@@ -240,7 +240,7 @@ public final class Appender implements AutoCloseable {
             pending.expectedEndOffset = expectedEndOffset;
         }
         try {
- ProducedHeader.normalize(bytes, 0, System.currentTimeMillis(), options.verifiesMaxTimestamp());
+            ProducedHeader.normalize(bytes, 0, System.currentTimeMillis(), options.verifiesMaxTimestamp());
         } catch (InvalidBatchException e) {
             throw refused(
                     ErrorReason.ERROR_REASON_INVALID_RECORD,
@@ -250,10 +250,13 @@ public final class Appender implements AutoCloseable {
     }
 
     /** T4, T23, T24. As in Kafka, a missing id counts as a denied one. */
-    private CoordinatorCheck coordinatorCheck(Partition partition, ProduceBatch batch, ByteBuffer bytes, AppendOptions options) {
+    private CoordinatorCheck coordinatorCheck(
+            Partition partition, ProduceBatch batch, ByteBuffer bytes, AppendOptions options) {
         String id = options.transactionalId();
         if (id == null) {
-            throw refused(ErrorReason.ERROR_REASON_TRANSACTIONAL_ID_AUTHORIZATION_FAILED, partition,
+            throw refused(
+                    ErrorReason.ERROR_REASON_TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+                    partition,
                     "the batch is transactional, but its request has no transactional id");
         }
         TransactionAccess.requireWrite(topics.caller(), plane.lookup.image(), id);
@@ -261,25 +264,35 @@ public final class Appender implements AutoCloseable {
         long producerId = BatchHeader.producerId(bytes, 0);
         short epoch = BatchHeader.producerEpoch(bytes, 0);
         LogId log = partition.id();
-        return plane.admissions.check(() ->
-                WriteAdmissions.request(id, producerId, epoch, log.topicId(), log.partition(), options.addsPartition()));
+        return plane.admissions.check(() -> WriteAdmissions.request(
+                id, producerId, epoch, log.topicId(), log.partition(), options.addsPartition()));
     }
 
     /** T24, T25. */
-    private void checkCondition(Partition partition, ProduceBatch batch, long expectedEndOffset, boolean isTransactional) {
+    private void checkCondition(
+            Partition partition, ProduceBatch batch, long expectedEndOffset, boolean isTransactional) {
         TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");
         requireAcksAll(partition, batch, "a conditional append");
         if (isTransactional) {
-            throw refused(ErrorReason.ERROR_REASON_INVALID_REQUEST, partition, "a batch in a transaction cannot have an expected end offset");
+            throw refused(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    partition,
+                    "a batch in a transaction cannot have an expected end offset");
         }
         if (expectedEndOffset < 0) {
-            throw refused(ErrorReason.ERROR_REASON_INVALID_REQUEST, partition, "expected_end_offset must be 0 or more, but is " + expectedEndOffset);
+            throw refused(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    partition,
+                    "expected_end_offset must be 0 or more, but is " + expectedEndOffset);
         }
     }
 
     private static void requireAcksAll(Partition partition, ProduceBatch batch, String subject) {
         if (batch.acks() != Acks.ACKS_ALL) {
-            throw refused(ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS, partition, subject + " needs ACKS_ALL, but has " + batch.acks());
+            throw refused(
+                    ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS,
+                    partition,
+                    subject + " needs ACKS_ALL, but has " + batch.acks());
         }
     }
 
@@ -347,15 +360,22 @@ public final class Appender implements AutoCloseable {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         Objects.requireNonNull(pending.partition)
                 .append(new Append(
-                        Chunk.of(bytes), acks, batch.leaderEpoch(), deadlineNanos, pending, options.resumesSequence(), pending.coordinatorCheck, pending.expectedEndOffset));
+                        Chunk.of(bytes),
+                        acks,
+                        batch.leaderEpoch(),
+                        deadlineNanos,
+                        pending,
+                        options.resumesSequence(),
+                        pending.coordinatorCheck,
+                        pending.expectedEndOffset));
     }
 
     void appended(PendingAppend pending, long nanos) {
         account.release(pending.chargedBytes);
         plane.times.appended(nanos);
-if (pending.expectedEndOffset != Append.ANY_OFFSET) {
-plane.times.conditionalAppend(null);
-}
+        if (pending.expectedEndOffset != Append.ANY_OFFSET) {
+            plane.times.conditionalAppend(null);
+        }
     }
 
     Error failed(PendingAppend pending, Error error) {
@@ -370,7 +390,7 @@ plane.times.conditionalAppend(null);
     /** Counts and logs a batch that the listener could not decode. Any thread. */
     public void countRefusal(Error error) {
         // A condition that does not hold is an answer, not a fault of the client.
-if (path != null && error.getReason() != ErrorReason.ERROR_REASON_OFFSET_MISMATCH) {
+        if (path != null && error.getReason() != ErrorReason.ERROR_REASON_OFFSET_MISMATCH) {
             plane.refusals.failed(new RefusedBatches.Sender(path, topics.caller()), error);
         }
     }

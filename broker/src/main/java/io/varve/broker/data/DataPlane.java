@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.security.Caller;
+import io.varve.broker.transaction.WriteAdmissions;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -31,7 +31,8 @@ public final class DataPlane {
             ProducerIds producerIds,
             DataResources resources,
             DataLimits limits,
-            DataMetrics metrics, WriteAdmissions admissions) {
+            DataMetrics metrics,
+            WriteAdmissions admissions) {
         this.lookup = lookup;
         this.peers = peers;
         this.disk = disk;
@@ -39,7 +40,7 @@ public final class DataPlane {
         this.resources = resources;
         this.limits = limits;
         this.admissions = admissions;
-this.times = metrics.times();
+        this.times = metrics.times();
         this.refusals = metrics.refusals();
         this.produceBudget = new MemoryBudget(MemoryBudget.Kind.PRODUCE, limits.produceBudgetBytes(), resources);
         this.readBudget = new MemoryBudget(MemoryBudget.Kind.READ, limits.readBudgetBytes(), resources);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import org.jspecify.annotations.Nullable;
 import io.varve.proto.v1.ErrorReason;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Receives the latencies of appends and reads, once per batch or delivery. The node implements this interface for its
  * metrics. Its methods are called on loops, and must not block. <i>Thread-safe.</i>

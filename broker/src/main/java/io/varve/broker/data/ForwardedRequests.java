@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import io.varve.proto.v1.AppendIfResponse;
-import io.varve.proto.v1.AppendIfRequest;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
 import io.varve.proto.internal.v1.ForwardAppendRequest;
@@ -13,6 +11,8 @@ import io.varve.proto.internal.v1.ForwardListOffsetsRequest;
 import io.varve.proto.internal.v1.ForwardListOffsetsResponse;
 import io.varve.proto.internal.v1.ForwardReadRequest;
 import io.varve.proto.internal.v1.ForwardReadResponse;
+import io.varve.proto.v1.AppendIfRequest;
+import io.varve.proto.v1.AppendIfResponse;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.DeleteRecordsRequest;
 import io.varve.proto.v1.ListOffsetsRequest;
@@ -52,7 +52,9 @@ public final class ForwardedRequests {
         AppendIfRequest request = forwarded.toBuilder().setAllowForward(false).build();
         Caller caller = caller(timeout);
         return arrival(request.getTopic(), request.getPartition())
-                .thenComposeAsync(here -> plane.appends().appendIf(caller, request, null), plane.resources().calls());
+                .thenComposeAsync(
+                        here -> plane.appends().appendIf(caller, request, null),
+                        plane.resources().calls());
     }
 
     /** Opens the session for one {@link #read}. It ignores stalls, because the call's deadline ends them. */

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import io.varve.replication.Append;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
 import io.varve.record.BatchCheck;
+import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.RejectReason;
@@ -39,7 +39,8 @@ final class PartitionErrors {
     /** @param expectedEndOffset the batch's condition, or {@link Append#ANY_OFFSET} */
     static Error of(AppendResult.Rejected rejected, long expectedEndOffset) {
         boolean isCondition = expectedEndOffset != Append.ANY_OFFSET
-                && (rejected.reason() == RejectReason.OFFSET_MISMATCH || rejected.reason() == RejectReason.OFFSET_OUT_OF_RANGE);
+                && (rejected.reason() == RejectReason.OFFSET_MISMATCH
+                        || rejected.reason() == RejectReason.OFFSET_OUT_OF_RANGE);
         return isCondition
                 ? of(rejected).toBuilder()
                         .setHint("read the partition up to its end, and decide again")

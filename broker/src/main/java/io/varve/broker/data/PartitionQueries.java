@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import io.varve.replication.ReadIsolation;
-import io.varve.proto.v1.Isolation;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.peer.PeerCalls;
@@ -11,6 +9,7 @@ import io.varve.broker.security.Caller;
 import io.varve.proto.internal.v1.ForwardListOffsetsRequest;
 import io.varve.proto.internal.v1.ForwardListOffsetsResponse;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.ListOffsetsRequest;
 import io.varve.proto.v1.ListOffsetsResponse;
 import io.varve.proto.v1.OffsetQuery;
@@ -22,6 +21,7 @@ import io.varve.replication.Append;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionStatus;
+import io.varve.replication.ReadIsolation;
 import io.varve.replication.RejectReason;
 import io.varve.replication.Role;
 import io.varve.replication.producer.ProducerView;
@@ -62,7 +62,8 @@ public final class PartitionQueries {
     }
 
     /** For a committed reader, the partition ends at its last stable offset (T16). */
-    public CompletableFuture<OffsetAnswer.Found> offset(Caller caller, Target target, Position position, ReadIsolation isolation) {
+    public CompletableFuture<OffsetAnswer.Found> offset(
+            Caller caller, Target target, Position position, ReadIsolation isolation) {
         return ask(
                 caller,
                 Operation.OPERATION_DESCRIBE,
@@ -82,7 +83,8 @@ public final class PartitionQueries {
     }
 
     /** As above, among the records that a reader with this isolation may see. */
-    public CompletableFuture<OffsetAnswer.Found> offset(Caller caller, Target target, long timestampMillis, ReadIsolation isolation) {
+    public CompletableFuture<OffsetAnswer.Found> offset(
+            Caller caller, Target target, long timestampMillis, ReadIsolation isolation) {
         return ask(
                 caller,
                 Operation.OPERATION_DESCRIBE,
@@ -165,7 +167,8 @@ public final class PartitionQueries {
                                 switch (query.getPositionCase()) {
                                     case BEGINNING -> partition.beginning();
                                     case END -> partition.end(isolation(query.getIsolation()));
-                                    case TIMESTAMP_MS -> partition.at(query.getTimestampMs(), isolation(query.getIsolation()));
+                                    case TIMESTAMP_MS ->
+                                        partition.at(query.getTimestampMs(), isolation(query.getIsolation()));
                                     case OFFSET -> RecordTimes.of(partition, query.getOffset());
                                     case POSITION_NOT_SET ->
                                         throw new BrokerException(
@@ -189,8 +192,10 @@ public final class PartitionQueries {
         return switch (requested) {
             case ISOLATION_READ_COMMITTED -> ReadIsolation.COMMITTED;
             case ISOLATION_READ_UNCOMMITTED, ISOLATION_UNSPECIFIED -> ReadIsolation.UNCOMMITTED;
-            case UNRECOGNIZED -> throw new BrokerException(ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "isolation must be ISOLATION_READ_UNCOMMITTED or ISOLATION_READ_COMMITTED");
+            case UNRECOGNIZED ->
+                throw new BrokerException(
+                        ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                        "isolation must be ISOLATION_READ_UNCOMMITTED or ISOLATION_READ_COMMITTED");
         };
     }
 

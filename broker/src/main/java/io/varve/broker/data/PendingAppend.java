@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import io.varve.replication.Append;
-import io.varve.replication.CoordinatorCheck;
 import io.varve.proto.v1.Error;
+import io.varve.replication.Append;
 import io.varve.replication.AppendCompletion;
 import io.varve.replication.AppendResult;
+import io.varve.replication.CoordinatorCheck;
 import io.varve.replication.Partition;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import io.varve.proto.v1.AppendIfResponse;
-import io.varve.broker.transaction.TransactionAccess;
-import io.varve.proto.v1.AppendIfRequest;
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.Scatter;
 import io.varve.broker.security.Caller;
+import io.varve.broker.transaction.TransactionAccess;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardAppendRequest;
 import io.varve.proto.internal.v1.ForwardAppendResponse;
 import io.varve.proto.v1.Acks;
+import io.varve.proto.v1.AppendIfRequest;
+import io.varve.proto.v1.AppendIfResponse;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.AppendResponse;
 import io.varve.proto.v1.Error;
@@ -61,7 +61,8 @@ public final class RecordAppends {
     }
 
     /** @param path null if another node counts the refusals */
-    CompletableFuture<AppendIfResponse> appendIf(Caller caller, AppendIfRequest request, RefusedBatches.@Nullable Path path) {
+    CompletableFuture<AppendIfResponse> appendIf(
+            Caller caller, AppendIfRequest request, RefusedBatches.@Nullable Path path) {
         AppendRequest plain = AppendRequest.newBuilder()
                 .setTopic(request.getTopic())
                 .setPartition(request.getPartition())
@@ -69,10 +70,11 @@ public final class RecordAppends {
                 .setAllowForward(!request.hasAllowForward() || request.getAllowForward())
                 .build();
         int count = request.getRecordsCount();
-        return append(caller, plain, request, path).thenApply(appended -> AppendIfResponse.newBuilder()
-                .setEndOffset(appended.getBaseOffset() + count)
-                .setThrottleMs(appended.getThrottleMs())
-                .build());
+        return append(caller, plain, request, path)
+                .thenApply(appended -> AppendIfResponse.newBuilder()
+                        .setEndOffset(appended.getBaseOffset() + count)
+                        .setThrottleMs(appended.getThrottleMs())
+                        .build());
     }
 
     /** For a request that another node forwarded. That node knows the client, so it counts the refusals that it receives. */
@@ -82,15 +84,19 @@ public final class RecordAppends {
     }
 
     /** @param conditional the client's request if it has a condition */
-private CompletableFuture<AppendResponse> append(Caller caller, AppendRequest request, @Nullable AppendIfRequest conditional, RefusedBatches.@Nullable Path path) {
+    private CompletableFuture<AppendResponse> append(
+            Caller caller,
+            AppendRequest request,
+            @Nullable AppendIfRequest conditional,
+            RefusedBatches.@Nullable Path path) {
         // This is a call thread, so it recompresses by itself. A later call then cannot overtake one without acks.
         Appender appender = new Appender(plane, caller, path, () -> {}, Runnable::run);
         try {
             TopicAccess topic = appender.topic(request.getTopic());
             int partition = check(caller, topic.image(), request);
-if (conditional != null) {
-TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");
-}
+            if (conditional != null) {
+                TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");
+            }
             boolean forward = !request.hasAllowForward() || request.getAllowForward();
             int leader = forward ? plane.lookup.remoteLeader(topic.name(), partition) : Scatter.LOCAL;
             return leader == Scatter.LOCAL
@@ -99,7 +105,8 @@ TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");
                             appender,
                             caller,
                             leader,
-                            request.toBuilder().setPartition(partition).build(), conditional);
+                            request.toBuilder().setPartition(partition).build(),
+                            conditional);
         } catch (BrokerException refusal) {
             appender.countRefusal(refusal.error());
             return CompletableFuture.failedFuture(refusal);
@@ -159,7 +166,11 @@ TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");
     }
 
     private CompletableFuture<AppendResponse> remote(
-            Appender appender, Caller caller, int leader, AppendRequest request, @Nullable AppendIfRequest conditional) {
+            Appender appender,
+            Caller caller,
+            int leader,
+            AppendRequest request,
+            @Nullable AppendIfRequest conditional) {
         Runnable release = appender.chargeOrRefuse(request.getSerializedSize());
         int throttleMillis = caller.produced(request.getSerializedSize());
         return (conditional == null ? forward(caller, leader, request) : forward(caller, leader, conditional))
@@ -177,7 +188,12 @@ TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");
     private CompletableFuture<AppendResponse> forward(Caller caller, int leader, AppendRequest request) {
         var forwarded = ForwardAppendRequest.newBuilder().setRequest(request).build();
         return plane.peers
-                .forward(leader, forwarded, ForwardAppendResponse.class, caller.timeLeft(), Outcome.OUTCOME_INDETERMINATE)
+                .forward(
+                        leader,
+                        forwarded,
+                        ForwardAppendResponse.class,
+                        caller.timeLeft(),
+                        Outcome.OUTCOME_INDETERMINATE)
                 .thenApply(ForwardAppendResponse::getResponse);
     }
 
@@ -192,7 +208,12 @@ TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");
     }
 
     private CompletableFuture<AppendResponse> local(
-            Appender appender, Caller caller, TopicAccess topic, int number, AppendRequest request, @Nullable AppendIfRequest conditional) {
+            Appender appender,
+            Caller caller,
+            TopicAccess topic,
+            int number,
+            AppendRequest request,
+            @Nullable AppendIfRequest conditional) {
         Partition partition = plane.lookup.partition(topic.image(), number);
         appender.chargeOrRefuse(0); // The batch itself is charged when it is appended.
         ByteBuffer batch = encode(request, partition);
@@ -203,7 +224,9 @@ TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");
         Acks acks = request.getAcks() == Acks.ACKS_UNSPECIFIED ? Acks.ACKS_ALL : request.getAcks();
         int timeoutMillis =
                 (int) Math.max(1, Math.min(Integer.MAX_VALUE, caller.timeLeft().toMillis()));
-        ProduceBatch.Terms terms = conditional == null ? ProduceBatch.Terms.NONE : new ProduceBatch.Terms("", conditional.getExpectedEndOffset());
+        ProduceBatch.Terms terms = conditional == null
+                ? ProduceBatch.Terms.NONE
+                : new ProduceBatch.Terms("", conditional.getExpectedEndOffset());
         PendingCall pending = new PendingCall(appender, number, request);
         appender.append(
                 topic,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import io.varve.replication.ReadIsolation;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import io.varve.broker.error.BrokerException;
@@ -22,6 +21,7 @@ import io.varve.record.LogRecord;
 import io.varve.record.RecordHeader;
 import io.varve.replication.Append;
 import io.varve.replication.Delivery;
+import io.varve.replication.ReadIsolation;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -153,12 +153,12 @@ final class RecordRead implements ReadHandle.Listener {
     /** A read that has only been waiting for the budget keeps waiting: an empty response would look like the end of the partition. */
     private void respondIfEmpty() {
         if (!isTimeUp || empty == null) {
- return;
- }
- long end = isolation == ReadIsolation.COMMITTED ? empty.getLastStableOffset() : empty.getHighWatermark();
- if (empty.getNextOffset() >= end || skippedBytes >= SKIPPED_BYTES_MAX) {
- response.complete(empty);
- }
+            return;
+        }
+        long end = isolation == ReadIsolation.COMMITTED ? empty.getLastStableOffset() : empty.getHighWatermark();
+        if (empty.getNextOffset() >= end || skippedBytes >= SKIPPED_BYTES_MAX) {
+            response.complete(empty);
+        }
     }
 
     @Override
@@ -194,7 +194,7 @@ final class RecordRead implements ReadHandle.Listener {
             return;
         }
         empty = answer.build();
- skippedBytes += delivery.sizeBytes();
+        skippedBytes += delivery.sizeBytes();
         if (delivery.sizeBytes() > 0) { // These are markers, aborted batches, or batches that compaction has emptied.
             var unused = handle.thenAccept(opened -> {
                 opened.sent(delivery);
@@ -215,8 +215,10 @@ final class RecordRead implements ReadHandle.Listener {
             int size = BatchHeader.sizeInBytes(bytes, at);
             int leaderEpoch = BatchHeader.partitionLeaderEpoch(bytes, at);
             long batchEnd = BatchHeader.nextOffset(bytes, at);
-            BatchReader records = VisibleBatches.isAborted(aborted, bytes, at) ? null : BatchReader.of(bytes.slice(at, size), DECOMPRESSED_MAX); // T16
- while (records != null && records.hasNext()) {
+            BatchReader records = VisibleBatches.isAborted(aborted, bytes, at)
+                    ? null
+                    : BatchReader.of(bytes.slice(at, size), DECOMPRESSED_MAX); // T16
+            while (records != null && records.hasNext()) {
                 LogRecord record = records.next();
                 if (record.offset() < offset) {
                     continue;

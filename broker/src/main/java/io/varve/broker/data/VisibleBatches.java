@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import java.util.TreeMap;
-import java.util.Map;
 import io.netty.buffer.ByteBuf;
-import java.util.List;
-import java.util.NavigableMap;
-import io.varve.record.BatchHeader;
-import io.varve.storage.AbortedRange;
-import java.util.HashMap;
-import io.varve.replication.Delivery;
 import io.netty.buffer.Unpooled;
-import java.util.ArrayList;
+import io.varve.record.BatchHeader;
+import io.varve.replication.Delivery;
+import io.varve.storage.AbortedRange;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
 /**
  * What a native reader gets of a delivery: its batches without those of aborted transactions (T16). Only headers are read, and no record is copied.
  *

@@ -5,9 +5,11 @@ import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.AdminErrors;
 import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.admin.PartitionDescriptions;
+import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.group.GroupOperations;
 import io.varve.broker.security.Caller;
+import io.varve.broker.transaction.TransactionOperations;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterRequest;
@@ -19,6 +21,7 @@ import io.varve.proto.v1.ExplainResponse;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
+import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -33,8 +36,15 @@ public final class Diagnostics {
     private final GroupOperations groups;
     private final FencedNodeTracker fenced;
     private final CallerNotices callerNotices;
+    private final TransactionExplanations openTransactions;
 
-    public Diagnostics(AdminContext context, GroupOperations groups) {
+    public Diagnostics(
+            AdminContext context,
+            GroupOperations groups,
+            TransactionOperations transactions,
+            PartitionQueries offsets) {
+        this.openTransactions =
+                new TransactionExplanations(transactions, offsets, System::currentTimeMillis, Duration.ofSeconds(2));
         this.context = context;
         this.groups = groups;
         this.callerNotices = new CallerNotices(context.image(), groups::offsetsBeyondEnd);
@@ -76,7 +86,10 @@ public final class Diagnostics {
             var descriptions = new PartitionDescriptions(context.nodes());
             return ClusterSnapshot.take(context)
                     .thenCompose(cluster ->
-                            new Explanations(cluster, fenced).ofTopic(request.getTopic(), partition, descriptions));
+                            new Explanations(cluster, fenced).ofTopic(request.getTopic(), partition, descriptions))
+                    .thenCombine(
+                            openTransactions.of(caller, context.image().get(), request.getTopic(), partition),
+                            Diagnostics::withTransactions);
         }
         if (!request.getGroup().isEmpty()) {
             return explainGroup(caller, request.getGroup());
@@ -88,6 +101,13 @@ public final class Diagnostics {
                                 ? new Explanations(cluster, fenced).ofCluster(health(cluster, notices))
                                 : new Explanations(cluster, fenced)
                                         .ofNode(request.getNodeId(), health(cluster, notices)));
+    }
+
+    private static ExplainResponse withTransactions(ExplainResponse explained, List<ClusterProblem> found) {
+        ExplainResponse.Builder response = explained.toBuilder();
+        found.stream().filter(TransactionExplanations::isNotice).forEach(response::addNotices);
+        found.stream().filter(one -> !TransactionExplanations.isNotice(one)).forEach(response::addProblems);
+        return response.build();
     }
 
     /** A missing coordinator is the explanation, not a failure that the client should retry until its timeout. */

@@ -13,6 +13,8 @@ public final class NodeProblems {
     public static final String NO_ACLS =
             "security is on, but ACLs are not enforced, so every authenticated client has full access";
 
+    public static final String HANGING_TRANSACTION = "HANGING_TRANSACTION";
+
     private static final String EXPIRING = "CERTIFICATE_EXPIRING";
     private static final String EXHAUSTED = "_BUDGET_EXHAUSTED";
     private static final String UNPROTECTED = "UNPROTECTED";
@@ -27,6 +29,8 @@ public final class NodeProblems {
         String nextStep = switch (reason) {
             case NodeSurvey.DISK_LOST -> "`varve quorum replace " + nodeId + "`";
             case "CERTIFICATE_PROBLEM", EXPIRING -> "`varve cert status`";
+            case HANGING_TRANSACTION ->
+                "`varve why TOPIC:PARTITION` finds the cause, and prints the command that ends it";
             default -> "see the log of node " + nodeId;
         };
         return REPORTED_ELSEWHERE.contains(reason)

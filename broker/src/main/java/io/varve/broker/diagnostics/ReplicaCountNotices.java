@@ -9,6 +9,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.ClusterProblem;
+import io.varve.transaction.machine.TransactionSettings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IntSummaryStatistics;
@@ -30,7 +31,12 @@ final class ReplicaCountNotices {
                 .filter(node -> node.duty() != Duty.LEAVE)
                 .count();
         image.topic(GroupCoordinator.TOPIC)
-                .flatMap(topic -> offsetsTopic(topic, nodes))
+                .flatMap(topic ->
+                        internalTopic(topic, nodes, "OFFSETS_TOPIC_FEW_REPLICAS", "consumer groups", "offsets"))
+                .ifPresent(notices::add);
+        image.topic(TransactionSettings.TOPIC.name())
+                .flatMap(topic ->
+                        internalTopic(topic, nodes, "TRANSACTIONS_TOPIC_FEW_REPLICAS", "transactions", "outcomes"))
                 .ifPresent(notices::add);
         List<TopicImage> below = image.topics().all().stream()
                 .filter(topic -> topic.partitions().stream().anyMatch(ReplicaCountNotices::isBelowMinIsr))
@@ -52,7 +58,8 @@ final class ReplicaCountNotices {
     }
 
     /** The topic is created with the nodes that exist at its first use, and does not grow with the cluster. */
-    private static Optional<ClusterProblem> offsetsTopic(TopicImage topic, int nodes) {
+    private static Optional<ClusterProblem> internalTopic(
+            TopicImage topic, int nodes, String reason, String users, String contents) {
         int possible = Math.min(InternalTopicCreator.REPLICAS, nodes);
         IntSummaryStatistics few = topic.partitions().stream()
                 .mapToInt(partition -> partition.wantedReplicas().size())
@@ -61,14 +68,15 @@ final class ReplicaCountNotices {
         return few.getCount() == 0
                 ? Optional.empty()
                 : Optional.of(HealthCheck.problem(
-                        "OFFSETS_TOPIC_FEW_REPLICAS",
+                        reason,
                         "topic=" + topic.name(),
-                        "%s has a replication factor of %d on %d nodes, so the failure of one node can stop consumer groups%s"
+                        "%s has a replication factor of %d on %d nodes, so the failure of one node can stop %s%s"
                                 .formatted(
                                         topic.name(),
                                         few.getMin(),
                                         nodes,
-                                        few.getMin() == 1 ? " or lose their offsets" : ""),
+                                        users,
+                                        few.getMin() == 1 ? " or lose their " + contents : ""),
                         -1,
                         (int) few.getCount(),
                         "`" + grow(topic, possible) + "`"));

@@ -1,37 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.transaction;
 
-import io.varve.broker.error.BrokerException;
-import io.varve.transaction.machine.TransactionSettings;
 import io.varve.broker.coordinator.InternalTopic;
-import io.varve.loop.LoopThread;
-import io.varve.metadata.image.MetadataImage;
-import io.varve.proto.v1.EndTransactionResponse;
-import java.util.function.BiFunction;
-import org.slf4j.LoggerFactory;
-import java.util.UUID;
-import io.varve.transaction.TransactionCoordinator;
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
-import io.varve.proto.v1.DescribeTransactionsResponse;
-import io.varve.transaction.machine.ProducerIdAndEpoch;
-import io.varve.proto.internal.v1.ForwardTransactionCallRequest;
-import io.varve.transaction.TransactionObserver;
-import io.varve.proto.v1.ErrorReason;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.coordinator.CoordinatorLog;
-import io.varve.proto.v1.InitTransactionsResponse;
-import java.util.concurrent.CompletableFuture;
 import io.varve.group.GroupCoordinator;
-import java.util.function.Supplier;
-import io.varve.proto.v1.ListTransactionsResponse;
-import io.varve.proto.v1.AbortTransactionResponse;
-import java.util.function.Function;
-import io.varve.replication.Partition;
+import io.varve.loop.LoopThread;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.internal.v1.ForwardTransactionCallRequest;
 import io.varve.proto.internal.v1.ForwardTransactionCallResponse;
+import io.varve.proto.v1.AbortTransactionResponse;
+import io.varve.proto.v1.DescribeTransactionsResponse;
 import io.varve.proto.v1.EndTransactionRequest;
+import io.varve.proto.v1.EndTransactionResponse;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.InitTransactionsRequest;
-import org.slf4j.Logger;
+import io.varve.proto.v1.InitTransactionsResponse;
+import io.varve.proto.v1.ListTransactionsResponse;
+import io.varve.replication.Partition;
+import io.varve.transaction.TransactionCoordinator;
+import io.varve.transaction.TransactionObserver;
+import io.varve.transaction.machine.ProducerIdAndEpoch;
+import io.varve.transaction.machine.TransactionSettings;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /** The transaction coordinator of one node, connected to its partitions, groups and peers. Closing it stops its thread. <i>Thread-safe.</i> */
 public final class NodeTransactions implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeTransactions.class);
@@ -60,7 +61,10 @@ public final class NodeTransactions implements AutoCloseable {
         this.image = image;
         this.peers = peers;
         this.partitions = new PartitionTransactions(image, replicas, groups);
-        this.markers = new MarkerWriter(replicas, (shard, epoch, marker, position) -> groups.get().writeMarker(shard, epoch, marker, position), System::nanoTime);
+        this.markers = new MarkerWriter(
+                replicas,
+                (shard, epoch, marker, position) -> groups.get().writeMarker(shard, epoch, marker, position),
+                System::nanoTime);
         this.coordinator = new TransactionCoordinator(
                 settings,
                 producerIds,

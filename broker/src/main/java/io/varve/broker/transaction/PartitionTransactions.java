@@ -1,33 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.transaction;
 
-import java.util.Map;
 import io.varve.broker.error.BrokerException;
-import io.varve.proto.v1.AbortHangingTransactionRequest;
-import io.varve.metadata.image.MetadataImage;
-import java.util.function.BiFunction;
-import io.varve.replication.RejectReason;
-import io.varve.proto.ErrorReasons;
-import io.varve.replication.OpenTransactions;
-import io.varve.transaction.machine.PartitionId;
-import org.slf4j.LoggerFactory;
-import io.varve.proto.v1.AbortHangingTransactionResponse;
-import java.util.UUID;
 import io.varve.broker.error.Futures;
-import io.varve.transaction.machine.ProducerIdAndEpoch;
-import io.varve.replication.Role;
-import io.varve.proto.v1.ErrorReason;
-import io.varve.replication.AppendResult;
-import io.varve.proto.v1.ListOpenTransactionsResponse;
-import io.varve.metadata.image.PartitionImage;
-import io.varve.proto.v1.Outcome;
-import java.util.concurrent.CompletableFuture;
 import io.varve.group.GroupCoordinator;
-import java.util.function.Supplier;
-import io.varve.replication.Partition;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.AbortHangingTransactionRequest;
+import io.varve.proto.v1.AbortHangingTransactionResponse;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ListOpenTransactionsRequest;
-import org.slf4j.Logger;
+import io.varve.proto.v1.ListOpenTransactionsResponse;
+import io.varve.proto.v1.Outcome;
+import io.varve.replication.AppendResult;
+import io.varve.replication.OpenTransactions;
+import io.varve.replication.Partition;
+import io.varve.replication.RejectReason;
+import io.varve.replication.Role;
+import io.varve.transaction.machine.PartitionId;
+import io.varve.transaction.machine.ProducerIdAndEpoch;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Lists and aborts the open transactions of a partition that this node leads, without their coordinators (T14). Methods throw a
  * {@link BrokerException}, or their futures fail with one. No method blocks. <i>Thread-safe.</i>
@@ -52,7 +53,10 @@ final class PartitionTransactions {
     /** Returns the partition's leader, or 0 if it has none. */
     int leader(String topic, int partition) {
         PartitionId id = id(topic, partition);
-        return image.get().partition(id.topicId(), partition).map(PartitionImage::leader).orElse(0);
+        return image.get()
+                .partition(id.topicId(), partition)
+                .map(PartitionImage::leader)
+                .orElse(0);
     }
 
     PartitionId id(String topic, int partition) {
@@ -132,7 +136,7 @@ final class PartitionTransactions {
     }
 
     private static BrokerException failure(RejectReason reason, String message, Outcome outcome) {
-        return new BrokerException(
-                ErrorReasons.error(ErrorReason.valueOf("ERROR_REASON_" + reason.name()), message, "", outcome, Map.of()));
+        return new BrokerException(ErrorReasons.error(
+                ErrorReason.valueOf("ERROR_REASON_" + reason.name()), message, "", outcome, Map.of()));
     }
 }

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.transaction;
 
-import io.varve.proto.v1.Operation;
-import io.varve.broker.security.Caller;
 import io.varve.broker.error.BrokerException;
-import io.varve.transaction.machine.TransactionSettings;
-import io.varve.transaction.machine.ProducerIdAndEpoch;
-import io.varve.proto.v1.Resource;
-import io.varve.metadata.image.MetadataImage;
+import io.varve.broker.security.Caller;
 import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
+import io.varve.transaction.machine.ProducerIdAndEpoch;
+import io.varve.transaction.machine.TransactionSettings;
+
 /** The checks that precede every use of a transactional id (T23, T24). Each throws a {@link BrokerException}. */
 public final class TransactionAccess {
     private TransactionAccess() {}

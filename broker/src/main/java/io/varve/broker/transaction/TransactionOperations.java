@@ -1,44 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.transaction;
 
-import io.varve.proto.v1.TransactionState;
-import java.util.concurrent.TimeoutException;
-import io.varve.broker.error.BrokerException;
-import io.varve.proto.v1.TransactionDescription;
-import io.varve.proto.v1.AbortHangingTransactionRequest;
 import io.varve.broker.coordinator.InternalTopic;
-import java.util.List;
-import io.varve.proto.v1.EndTransactionResponse;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.proto.v1.ListOpenTransactionsRequest;
-import io.varve.proto.v1.Operation;
-import io.varve.transaction.machine.PartitionId;
-import io.varve.proto.v1.AbortHangingTransactionResponse;
+import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
-import io.varve.transaction.machine.ProducerIdAndEpoch;
-import io.varve.proto.v1.DescribeTransactionsResponse;
-import io.varve.proto.v1.ListTransactionsRequest;
-import io.varve.proto.internal.v1.ForwardTransactionCallRequest;
-import java.util.Collection;
-import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.ListOpenTransactionsResponse;
-import io.varve.metadata.image.TopicImage;
-import io.varve.proto.v1.Resource;
-import io.varve.proto.v1.DescribeTransactionsRequest;
-import io.varve.proto.v1.InitTransactionsResponse;
-import java.util.concurrent.CompletableFuture;
-import io.varve.proto.v1.ListTransactionsResponse;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
-import io.varve.proto.v1.AbortTransactionResponse;
-import io.varve.proto.internal.v1.ForwardTransactionCallResponse;
-import io.varve.broker.coordinator.InternalTopicCreator;
-import io.varve.proto.v1.EndTransactionRequest;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicNames;
+import io.varve.proto.internal.v1.ForwardTransactionCallRequest;
+import io.varve.proto.internal.v1.ForwardTransactionCallResponse;
+import io.varve.proto.v1.AbortHangingTransactionRequest;
+import io.varve.proto.v1.AbortHangingTransactionResponse;
 import io.varve.proto.v1.AbortTransactionRequest;
+import io.varve.proto.v1.AbortTransactionResponse;
+import io.varve.proto.v1.DescribeTransactionsRequest;
+import io.varve.proto.v1.DescribeTransactionsResponse;
+import io.varve.proto.v1.EndTransactionRequest;
+import io.varve.proto.v1.EndTransactionResponse;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.InitTransactionsRequest;
+import io.varve.proto.v1.InitTransactionsResponse;
+import io.varve.proto.v1.ListOpenTransactionsRequest;
+import io.varve.proto.v1.ListOpenTransactionsResponse;
+import io.varve.proto.v1.ListTransactionsRequest;
+import io.varve.proto.v1.ListTransactionsResponse;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.TransactionDescription;
+import io.varve.proto.v1.TransactionState;
+import io.varve.transaction.machine.PartitionId;
+import io.varve.transaction.machine.ProducerIdAndEpoch;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+
 /**
  * The operations on transactions. Each takes the {@link Caller} and authorizes it (T23). <i>Thread-safe</i>; no method blocks.
  *
@@ -55,7 +56,8 @@ public final class TransactionOperations {
     private final TransactionRouter router;
 
     /** @param creator creates the topic of the transaction coordinators */
-    public TransactionOperations(NodeTransactions node, InternalTopicCreator creator, InternalTopicCreator offsetsTopic) {
+    public TransactionOperations(
+            NodeTransactions node, InternalTopicCreator creator, InternalTopicCreator offsetsTopic) {
         this.node = node;
         this.local = node.local();
         this.creator = creator;
@@ -75,7 +77,8 @@ public final class TransactionOperations {
 
     // ---- Native calls, which are forwarded once.
 
-    public CompletableFuture<InitTransactionsResponse> initTransactions(Caller caller, InitTransactionsRequest request) {
+    public CompletableFuture<InitTransactionsResponse> initTransactions(
+            Caller caller, InitTransactionsRequest request) {
         requireWrite(caller, request.getTransactionalId());
         return router.toCoordinator(caller, request.getTransactionalId(), call().setInit(request))
                 .thenApply(ForwardTransactionCallResponse::getInit);
@@ -87,7 +90,8 @@ public final class TransactionOperations {
                 .thenApply(ForwardTransactionCallResponse::getEnd);
     }
 
-    public CompletableFuture<AbortTransactionResponse> abortTransaction(Caller caller, AbortTransactionRequest request) {
+    public CompletableFuture<AbortTransactionResponse> abortTransaction(
+            Caller caller, AbortTransactionRequest request) {
         requireWrite(caller, request.getTransactionalId());
         if (!creator.exists()) {
             throw new BrokerException(TransactionRouter.notFound(request.getTransactionalId()));
@@ -112,7 +116,8 @@ public final class TransactionOperations {
                         .build());
     }
 
-    public CompletableFuture<ListTransactionsResponse> listTransactions(Caller caller, ListTransactionsRequest request) {
+    public CompletableFuture<ListTransactionsResponse> listTransactions(
+            Caller caller, ListTransactionsRequest request) {
         if (request.getPageSize() < 0 || request.getPageSize() > PAGE_SIZE_MAX) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
@@ -247,7 +252,8 @@ public final class TransactionOperations {
     /** Returns all matching ids that this node coordinates and the caller may describe. */
     public CompletableFuture<List<TransactionDescription>> listLocal(Caller caller, ListTransactionsRequest request) {
         return local.list(request, Integer.MAX_VALUE)
-                .thenApply(found -> found.stream().filter(one -> sees(caller, one)).toList());
+                .thenApply(
+                        found -> found.stream().filter(one -> sees(caller, one)).toList());
     }
 
     /** As {@link #abortHangingTransaction}, but only for a partition that this node leads. */

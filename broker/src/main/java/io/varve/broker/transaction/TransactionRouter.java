@@ -1,32 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.transaction;
 
-import io.varve.proto.v1.Error;
-import java.util.Map;
-import io.varve.broker.error.BrokerException;
-import io.varve.proto.v1.TransactionDescription;
 import io.varve.broker.coordinator.InternalTopic;
-import java.util.List;
-import io.varve.transaction.machine.TransactionSettings;
-import io.varve.proto.v1.DescribeTransactionsRequest;
-import io.varve.proto.v1.Error;
-import io.varve.proto.v1.Outcome;
-import io.varve.proto.ErrorReasons;
-import java.util.concurrent.CompletableFuture;
-import io.varve.proto.v1.ListTransactionsResponse;
-import java.util.Collections;
-import io.varve.broker.security.Caller;
-import java.time.Duration;
-import io.varve.transaction.TransactionCoordinator;
+import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.peer.Scatter;
+import io.varve.broker.security.Caller;
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardTransactionCallRequest;
-import io.varve.proto.v1.ListTransactionsRequest;
 import io.varve.proto.internal.v1.ForwardTransactionCallResponse;
-import java.util.stream.IntStream;
-import io.varve.broker.coordinator.InternalTopicCreator;
-import java.util.Comparator;
+import io.varve.proto.v1.DescribeTransactionsRequest;
+import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.ListTransactionsRequest;
+import io.varve.proto.v1.ListTransactionsResponse;
+import io.varve.proto.v1.Outcome;
+import io.varve.proto.v1.TransactionDescription;
+import io.varve.transaction.TransactionCoordinator;
+import io.varve.transaction.machine.TransactionSettings;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
 /**
  * Runs a native call on the node that coordinates its id or leads its partition: here, or forwarded once. It checks no ACLs. Futures fail
  * with a {@link BrokerException}. <i>Thread-safe.</i>
@@ -104,7 +104,10 @@ final class TransactionRouter {
                     "some transactional ids currently have no coordinator",
                     "find the cause with varve cluster health")));
         }
-        return call(caller, coordinator, ForwardTransactionCallRequest.newBuilder().setList(request))
+        return call(
+                        caller,
+                        coordinator,
+                        ForwardTransactionCallRequest.newBuilder().setList(request))
                 .thenApply(ForwardTransactionCallResponse::getList)
                 .exceptionally(failure -> incomplete(BrokerException.errorOf(failure)));
     }

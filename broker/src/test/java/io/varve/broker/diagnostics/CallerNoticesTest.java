@@ -99,6 +99,13 @@ class CallerNoticesTest {
     }
 
     @Test
+    void shouldReportATransactionsTopicThatCouldHaveMoreReplicas() {
+        image.topic("__transactions").partition("__transactions", 1, List.of(1, 2), List.of(1, 2));
+
+        assertThat(all()).extracting(ClusterProblem::getReason).containsExactly("TRANSACTIONS_TOPIC_FEW_REPLICAS");
+    }
+
+    @Test
     void shouldReportAReassignmentBelowMinIsrWhileItRunsAndAfterwards() {
         image.topic("moving").moving("moving", 1, List.of(1, 2), List.of(3), List.of(1, 2));
         image.topic("settled").partition("settled", 1, List.of(1), List.of(1)).partition("settled", 1, ALL, ALL);

@@ -90,8 +90,9 @@ public final class ClusterNode implements AutoCloseable {
         this.base = new CoreSteps(config, threads, data, peers, metadata, controller, broker, access);
         var push = new PushStep(base);
         this.groups = new GroupsStep(base);
-        var transactions = new TransactionsStep(base, groups, metrics);
-this.partitions = new PartitionsStep(base, push, groups, transactions, changes, () -> stopWanted, this::metadataLost);
+        var transactions = new TransactionsStep(base, groups, metrics, health);
+        this.partitions =
+                new PartitionsStep(base, push, groups, transactions, changes, () -> stopWanted, this::metadataLost);
         var upkeep = new UpkeepStep(config, data, partitions, disk, health, tasks);
         var scrub = new ScrubStep(config.storage().scrub(), data, metrics, tasks);
         var services = new ServicesStep(base, partitions, groups, changes, disk, health, metrics, loaded.settings());
@@ -110,7 +111,10 @@ this.partitions = new PartitionsStep(base, push, groups, transactions, changes, 
                         controller,
                         broker,
                         push,
-                        groups, transactions, partitions, upkeep,
+                        groups,
+                        transactions,
+                        partitions,
+                        upkeep,
                         scrub,
                         access,
                         services,

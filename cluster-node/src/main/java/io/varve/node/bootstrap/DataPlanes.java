@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.broker.data.DataMetrics;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.data.DataLimits;
+import io.varve.broker.data.DataMetrics;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.DataResources;
 import io.varve.broker.data.PartitionLookup;
@@ -21,19 +21,26 @@ final class DataPlanes {
     private DataPlanes() {}
 
     static DataPlane create(
-            CoreSteps base, PartitionLookup lookup, TransactionsStep transactions, DiskWatch disk, NodeMetrics metrics) {
- ProducerIdBlocks blocks = transactions.producerIds();
+            CoreSteps base,
+            PartitionLookup lookup,
+            TransactionsStep transactions,
+            DiskWatch disk,
+            NodeMetrics metrics) {
+        ProducerIdBlocks blocks = transactions.producerIds();
         ProducerIds producerIds = new ProducerIds(blocks::next, blocks::retireBelow);
         base.metadata().source().listen(producerIds);
         ThreadsStep threads = base.threads();
         MemoryConfig memory = base.config().memory();
         DataPlane plane = new DataPlane(
-                lookup, transactions.peers(), disk,
+                lookup,
+                transactions.peers(),
+                disk,
                 producerIds,
                 new DataResources(
                         threads.network().workers(), threads.calls(), threads.codecs(), PooledByteBufAllocator.DEFAULT),
                 new DataLimits(memory.maxBatchBytes(), memory.chunkBudgetBytes(), memory.readBudgetBytes()),
-                new DataMetrics(metrics.times(), new RefusedBatchMetrics(metrics.registry())), transactions.transactions().admissions());
+                new DataMetrics(metrics.times(), new RefusedBatchMetrics(metrics.registry())),
+                transactions.transactions().admissions());
         metrics.collect(new BudgetMetrics(plane.budgets()));
         base.peers().listener().add(ForwardGrpcService.of(plane));
         base.peers().listener().add(ForwardGrpcService.ofConditionalAppends(plane));

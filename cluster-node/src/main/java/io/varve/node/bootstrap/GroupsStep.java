@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.broker.transaction.WriteAdmissions;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
@@ -9,6 +8,7 @@ import io.varve.broker.coordinator.PartitionCoordinatorLog;
 import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.group.GroupLagSampler;
 import io.varve.broker.group.LocalGroups;
+import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
 import io.varve.loop.LoopThread;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import java.util.List;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.metadata.command.BrokerRef;
@@ -20,6 +19,7 @@ import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
 import io.varve.replication.port.Resignation;
 import io.varve.storage.LogId;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -73,14 +73,15 @@ final class PartitionsStep implements NodeStep {
     PartitionsStep(
             CoreSteps base,
             PushStep push,
-            GroupsStep groups, TransactionsStep transactions,
+            GroupsStep groups,
+            TransactionsStep transactions,
             ChangeBell changes,
             BooleanSupplier stopWanted,
             Consumer<Throwable> onFatal) {
         this.base = base;
         this.push = push;
         this.groups = groups;
-this.transactions = transactions;
+        this.transactions = transactions;
         this.changes = changes;
         this.stopWanted = stopWanted;
         this.onFatal = onFatal;
@@ -97,7 +98,8 @@ this.transactions = transactions;
         DamagedReplicas damaged = new DamagedReplicas(
                 () -> base.broker().broker(), base.controller().controller()::report);
         Resignations resignations = new Resignations(base.threads().timer(), new ToController(), damaged::found);
-        List<InternalTopic> coordinators = List.of(groups.led(), transactions.transactions().local().topic());
+        List<InternalTopic> coordinators =
+                List.of(groups.led(), transactions.transactions().local().topic());
         PartitionRuntime runtime = new PartitionRuntime(
                 base.threads().loops(),
                 base.threads().coldReads(),
@@ -118,12 +120,12 @@ this.transactions = transactions;
                 },
                 onFatal);
         partitions = made;
-transactions.use(made.table());
+        transactions.use(made.table());
         push.carry(made);
         base.broker().onIsolated(isolated -> {
             base.threads().loops().isolated(isolated);
             groups.coordinator().runtime().onIsolated(isolated);
-transactions.transactions().coordinator().runtime().onIsolated(isolated);
+            transactions.transactions().coordinator().runtime().onIsolated(isolated);
         });
         var reports = new ReplicaReports(
                 base.data().directory(),
@@ -141,8 +143,8 @@ transactions.transactions().coordinator().runtime().onIsolated(isolated);
     }
 
     TransactionsStep transactions() {
- return transactions;
- }
+        return transactions;
+    }
 
     NodePartitions partitions() {
         return Objects.requireNonNull(partitions);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.broker.group.LocalGroups;
-import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.Broker;
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.NodeProfile;
+import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.group.LocalGroups;
 import io.varve.broker.inspection.LocalNodeState;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.grpc.PublicServices;
@@ -74,10 +74,10 @@ final class ServicesStep implements NodeStep {
         Executor calls = base.threads().calls();
         AccessStep access = base.access();
         TransactionsStep transactions = partitions.transactions();
-PeerCalls peers = transactions.peers();
-PartitionLookup lookup = new PartitionLookup(self, transactions::replica, image);
-InternalTopicCreator offsetsTopic = groups.offsetsTopic();
-LocalGroups localGroups = groups.local(transactions.transactions().admissions());
+        PeerCalls peers = transactions.peers();
+        PartitionLookup lookup = new PartitionLookup(self, transactions::replica, image);
+        InternalTopicCreator offsetsTopic = groups.offsetsTopic();
+        LocalGroups localGroups = groups.local(transactions.transactions().admissions());
         DataPlane data = DataPlanes.create(base, lookup, transactions, disk, metrics);
         LocalNodeState local =
                 new NodeInspector(base, partitions.partitions(), disk, health, metrics, settings, data.budgets());
@@ -89,7 +89,9 @@ LocalGroups localGroups = groups.local(transactions.transactions().admissions())
                 access.control(),
                 data,
                 lookup,
-                localGroups, offsetsTopic, transactions.operations(offsetsTopic),
+                localGroups,
+                offsetsTopic,
+                transactions.operations(offsetsTopic),
                 base.threads().tasks());
         changes.listen(broker::imageChanged);
         set = new PublicServices(broker, base.threads().network().workers(), calls);

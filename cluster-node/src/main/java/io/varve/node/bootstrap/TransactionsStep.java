@@ -1,30 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.node.metrics.NodeMetrics;
-import io.varve.transaction.machine.TransactionSettings;
-import io.varve.broker.transaction.NodeTransactions;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.coordinator.PartitionCoordinatorLog;
 import io.varve.broker.peer.PeerCalls;
-import org.jspecify.annotations.Nullable;
-import io.varve.node.peer.PeerChannels;
-import io.varve.node.registration.ProducerIdBlocks;
-import io.varve.node.metrics.TransactionMetrics;
-import java.util.Objects;
-import io.varve.node.peer.TransactionPeerGrpcService;
-import io.varve.node.partition.PartitionTable;
+import io.varve.broker.transaction.NodeTransactions;
+import io.varve.broker.transaction.TransactionOperations;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.image.FeatureRange;
-import io.varve.broker.coordinator.PartitionCoordinatorLog;
+import io.varve.node.health.HangingTransactionCheck;
+import io.varve.node.health.NodeHealth;
+import io.varve.node.metrics.NodeMetrics;
+import io.varve.node.metrics.TransactionMetrics;
 import io.varve.node.partition.HostedPartition;
-import io.netty.buffer.PooledByteBufAllocator;
-import java.util.UUID;
+import io.varve.node.partition.PartitionTable;
 import io.varve.node.peer.GrpcPeerCalls;
+import io.varve.node.peer.PeerChannels;
+import io.varve.node.peer.TransactionPeerGrpcService;
+import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.replication.Partition;
-import io.varve.broker.coordinator.InternalTopicCreator;
-import io.varve.broker.transaction.TransactionOperations;
+import io.varve.replication.Role;
+import io.varve.transaction.machine.TransactionSettings;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
 /** Starts the transaction coordinator, which must exist before the first partition leads. */
 final class TransactionsStep implements NodeStep {
+    private static final Duration HANGING_CHECK = Duration.ofSeconds(10);
+
     private final CoreSteps base;
+    private final NodeHealth health;
     private final GroupsStep groups;
     private final NodeMetrics metrics;
     private final ProducerIdBlocks producerIds;
@@ -32,7 +42,8 @@ final class TransactionsStep implements NodeStep {
     private @Nullable PeerCalls peers;
     private @Nullable NodeTransactions transactions;
 
-    TransactionsStep(CoreSteps base, GroupsStep groups, NodeMetrics metrics) {
+    TransactionsStep(CoreSteps base, GroupsStep groups, NodeMetrics metrics, NodeHealth health) {
+        this.health = health;
         this.base = base;
         this.groups = groups;
         this.metrics = metrics;
@@ -68,12 +79,33 @@ final class TransactionsStep implements NodeStep {
                         PartitionCoordinatorLog.WINDOW_BYTES));
         transactions = started;
         observer.bind(started.coordinator());
-        base.peers().listener().add(TransactionPeerGrpcService.of(started, base.threads().calls()));
+        base.peers()
+                .listener()
+                .add(TransactionPeerGrpcService.of(started, base.threads().calls()));
     }
 
-    /** Sets the replicas that markers are written to. Until then, their coordinators are told to retry. */
+    /** Sets the replicas that markers are written to, and starts to watch them. Until then, coordinators are told to retry. */
     void use(PartitionTable replicas) {
         table = replicas;
+        var check = new HangingTransactionCheck(
+                health, base.config().cluster().transactions().maxTimeout());
+        var unused = base.threads()
+                .timer()
+                .every(
+                        "checking for hanging transactions",
+                        HANGING_CHECK,
+                        () -> check.update(oldestTransactions(replicas), System.currentTimeMillis()));
+    }
+
+    private static Map<String, Long> oldestTransactions(PartitionTable replicas) {
+        Map<String, Long> startMillis = new HashMap<>();
+        for (HostedPartition hosted : replicas.all()) {
+            long oldest = hosted.partition().oldestTransactionMillis();
+            if (oldest >= 0 && hosted.partition().status().state() == Role.LEADING) {
+                startMillis.put(hosted.topic() + ":" + hosted.number(), oldest);
+            }
+        }
+        return startMillis;
     }
 
     @Nullable
@@ -81,7 +113,9 @@ final class TransactionsStep implements NodeStep {
         PartitionTable replicas = table;
         return replicas == null
                 ? null
-                : replicas.find(topicId, partition).map(HostedPartition::partition).orElse(null);
+                : replicas.find(topicId, partition)
+                        .map(HostedPartition::partition)
+                        .orElse(null);
     }
 
     NodeTransactions transactions() {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
-import io.varve.transaction.machine.TransactionSettings;
 import io.varve.group.GroupSettings;
+import io.varve.transaction.machine.TransactionSettings;
 import java.util.Map;
 
 /**
@@ -22,7 +22,8 @@ public record ClusterConfig(
         MembershipConfig membership,
         Map<String, String> topicDefaults,
         boolean autoCreateTopics,
-        GroupSettings groups, TransactionSettings transactions) {
+        GroupSettings groups,
+        TransactionSettings transactions) {
 
     public ClusterConfig {
         topicDefaults = Map.copyOf(topicDefaults);

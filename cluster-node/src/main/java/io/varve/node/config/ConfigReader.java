@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
-import io.varve.transaction.machine.TransactionSettings;
 import io.varve.group.GroupSettings;
 import io.varve.node.config.SecurityConfig.ConsoleClients;
 import io.varve.proto.NearestName;
 import io.varve.proto.UserPath;
+import io.varve.transaction.machine.TransactionSettings;
 import io.varve.transport.PeerTls;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
@@ -212,12 +212,17 @@ public final class ConfigReader {
                 membership,
                 defaults,
                 values.take(SettingKeys.AUTO_CREATE_TOPICS),
-                groups(values), transactions(values));
+                groups(values),
+                transactions(values));
     }
 
     private static TransactionSettings transactions(SettingValues values) {
         TransactionSettings fixed = TransactionSettings.DEFAULT;
-        return new TransactionSettings(millis(values, SettingKeys.TRANSACTION_MAX_TIMEOUT), fixed.idExpiry(), fixed.expiryCheck(), fixed.idsPerShard());
+        return new TransactionSettings(
+                millis(values, SettingKeys.TRANSACTION_MAX_TIMEOUT),
+                fixed.idExpiry(),
+                fixed.expiryCheck(),
+                fixed.idsPerShard());
     }
 
     private static GroupSettings groups(SettingValues values) {

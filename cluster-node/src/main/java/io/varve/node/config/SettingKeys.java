@@ -420,7 +420,8 @@ final class SettingKeys {
             GROUP_HEARTBEAT,
             GROUP_MEMBERS,
             OFFSETS_RETENTION,
-            OFFSETS_CHECK, TRANSACTION_MAX_TIMEOUT);
+            OFFSETS_CHECK,
+            TRANSACTION_MAX_TIMEOUT);
 
     private SettingKeys() {}
 

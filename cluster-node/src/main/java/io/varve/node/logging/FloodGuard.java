@@ -40,7 +40,9 @@ final class FloodGuard {
         boolean isOurs = line.getLoggerName().startsWith("io.varve")
                 || line.getLoggerName().equals(AuditLog.NAME);
         boolean isMarked = line.getMarkerList() != null && line.getMarkerList().contains(NodeLogging.REPETITIVE);
-if (!isMarked && (!line.getLevel().isGreaterOrEqual(Level.WARN) || (isOurs && (expected == null || hasErrorId(line))))) {
+        if (!isMarked
+                && (!line.getLevel().isGreaterOrEqual(Level.WARN)
+                        || (isOurs && (expected == null || hasErrorId(line))))) {
             return line;
         }
         Throwable cause = expected == null ? thrown : expected;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.logging;
 
-import org.slf4j.Marker;
-import org.slf4j.MarkerFactory;
 import ch.qos.logback.classic.AsyncAppender;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
@@ -18,6 +16,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
+import org.slf4j.MarkerFactory;
 
 /**
  * Plain text to standard output, in code because reading an XML file costs a fifth of a second at start. A logback.xml
@@ -28,7 +28,6 @@ import org.slf4j.LoggerFactory;
 public final class NodeLogging extends ContextAwareBase implements Configurator {
     /** Marks a line that clients can cause at any rate. It is printed once per interval, at any level. */
     public static final Marker REPETITIVE = MarkerFactory.getMarker("REPETITIVE");
-
 
     private static final String NODE_PROPERTY = "node";
     private static final int QUEUED_LINES = 8192;

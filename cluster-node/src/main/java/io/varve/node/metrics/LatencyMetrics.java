@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.metrics;
 
-import org.jspecify.annotations.Nullable;
-import io.varve.proto.v1.ErrorReason;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.varve.broker.data.DataTimes;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Latencies;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /** How long appends, reads and flushes take, as histograms. <i>Thread-safe.</i> */
 public final class LatencyMetrics implements DataTimes {
@@ -59,7 +59,8 @@ public final class LatencyMetrics implements DataTimes {
 
     private static Counter conditional(MeterRegistry registry, String result) {
         return Counter.builder("varve.conditional.appends")
-                .description("Conditional appends that reached a partition on this node, by result: appended, mismatch (the partition had newer records) or failed.")
+                .description(
+                        "Conditional appends that reached a partition on this node, by result: appended, mismatch (the partition had newer records) or failed.")
                 .tag("result", result)
                 .register(registry);
     }

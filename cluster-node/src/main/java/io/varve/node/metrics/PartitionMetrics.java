@@ -11,6 +11,7 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.varve.node.partition.HostedPartition;
 import io.varve.node.partition.PartitionTable;
+import io.varve.replication.Partition;
 import io.varve.replication.PartitionStatus;
 import io.varve.replication.Role;
 import java.util.HashMap;
@@ -25,37 +26,47 @@ import java.util.function.ToDoubleFunction;
  */
 public final class PartitionMetrics implements MultiCollector {
 
-    private record Column(String name, String meaning, ToDoubleFunction<PartitionStatus> number) {}
+    private record Column(String name, String meaning, ToDoubleFunction<Row> number) {}
+
+    private record Row(PartitionStatus status, long lastStableOffset, double oldestTransactionSeconds) {}
 
     private static final List<Column> COLUMNS = List.of(
             new Column(
                     "log_start_offset",
                     "Log start offset: the first offset that the replica still has.",
-                    s -> s.positions().logStartOffset()),
+                    s -> s.status().positions().logStartOffset()),
             new Column(
                     "high_watermark",
                     "High watermark: the end of the committed records (exclusive).",
-                    s -> s.positions().highWatermark()),
+                    s -> s.status().positions().highWatermark()),
             new Column(
                     "log_end_offset",
                     "Log end offset of the replica (exclusive).",
-                    s -> s.positions().logEndOffset()),
+                    s -> s.status().positions().logEndOffset()),
             new Column(
                     "flushed_end_offset",
                     "Offset up to which the replica's log is flushed to disk (exclusive).",
-                    s -> s.positions().flushedEndOffset()),
+                    s -> s.status().positions().flushedEndOffset()),
             new Column(
                     "size_bytes",
                     "Size of the replica's log.",
-                    s -> s.positions().sizeBytes()),
+                    s -> s.status().positions().sizeBytes()),
             new Column(
                     "leader_epoch",
                     "Leader epoch of the partition; 0 before its first leader.",
-                    PartitionStatus::leaderEpoch),
+                    s -> s.status().leaderEpoch()),
             new Column(
                     "leading",
                     "1 if this node is the partition's leader, otherwise 0.",
-                    s -> s.state() == Role.LEADING ? 1 : 0));
+                    s -> s.status().state() == Role.LEADING ? 1 : 0),
+            new Column(
+                    "last_stable_offset",
+                    "Last stable offset: committed readers read up to it. Only the leader's value is current.",
+                    Row::lastStableOffset),
+            new Column(
+                    "oldest_transaction_seconds",
+                    "Age of the oldest open transaction in the partition; 0 if there is none. Only the leader's value is current.",
+                    Row::oldestTransactionSeconds));
 
     private final PartitionTable table;
 
@@ -76,29 +87,32 @@ public final class PartitionMetrics implements MultiCollector {
 
     @Override
     public MetricSnapshots collect() {
-        Map<Labels, PartitionStatus> rows = rows();
+        Map<Labels, Row> rows = rows();
         return new MetricSnapshots(
                 COLUMNS.stream().map(column -> gauge(column, rows)).toList());
     }
 
     /** Each of one moment. */
-    private Map<Labels, PartitionStatus> rows() {
-        Map<Labels, PartitionStatus> rows = new HashMap<>();
+    private Map<Labels, Row> rows() {
+        Map<Labels, Row> rows = new HashMap<>();
         for (HostedPartition hosted : table.all()) {
             if (table.isNewest(hosted)) {
                 Labels labels = Labels.of("topic", hosted.topic(), "partition", Integer.toString(hosted.number()));
-                rows.put(labels, hosted.partition().status());
+                Partition partition = hosted.partition();
+                long oldest = partition.oldestTransactionMillis();
+                double ageSeconds = oldest < 0 ? 0 : Math.max(0, System.currentTimeMillis() - oldest) / 1000.0;
+                rows.put(labels, new Row(partition.status(), partition.lastStableOffset(), ageSeconds));
             }
         }
         return rows;
     }
 
-    private static MetricSnapshot gauge(Column column, Map<Labels, PartitionStatus> rows) {
+    private static MetricSnapshot gauge(Column column, Map<Labels, Row> rows) {
         GaugeSnapshot.Builder gauge =
                 GaugeSnapshot.builder().name("varve_partition_" + column.name()).help(column.meaning());
-        rows.forEach((labels, status) -> gauge.dataPoint(GaugeDataPointSnapshot.builder()
+        rows.forEach((labels, row) -> gauge.dataPoint(GaugeDataPointSnapshot.builder()
                 .labels(labels)
-                .value(column.number().applyAsDouble(status))
+                .value(column.number().applyAsDouble(row))
                 .build()));
         return gauge.build();
     }

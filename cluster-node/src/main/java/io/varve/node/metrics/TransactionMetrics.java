@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.metrics;
 
-import java.util.EnumMap;
-import java.util.concurrent.TimeUnit;
-import java.util.Map;
-import org.slf4j.LoggerFactory;
-import io.varve.broker.security.ClientText;
-import io.varve.transaction.TransactionCoordinator;
-import java.util.Objects;
-import io.varve.proto.v1.EndCause;
-import io.varve.node.logging.NodeLogging;
-import org.slf4j.Logger;
-import io.varve.transaction.TransactionObserver;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
-import io.micrometer.core.instrument.Counter;
+import io.varve.broker.security.ClientText;
+import io.varve.node.logging.NodeLogging;
+import io.varve.proto.v1.EndCause;
+import io.varve.transaction.TransactionCoordinator;
+import io.varve.transaction.TransactionObserver;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /** Counts the transactions that this node coordinates, and logs those that their producers did not end. <i>Thread-safe.</i> */
 public final class TransactionMetrics implements TransactionObserver {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionMetrics.class);
@@ -62,11 +63,13 @@ public final class TransactionMetrics implements TransactionObserver {
     public void decided(String transactionalId, boolean commit, EndCause cause) {
         (commit ? commits : Objects.requireNonNull(aborts.get(cause))).increment();
         if (cause == EndCause.END_CAUSE_TIMEOUT) {
-            LOG.info(NodeLogging.REPETITIVE,
+            LOG.info(
+                    NodeLogging.REPETITIVE,
                     "aborted the transaction of {}, because it was open for longer than its timeout",
                     ClientText.escaped(transactionalId, LOGGED_CHARS_MAX));
         } else if (cause == EndCause.END_CAUSE_OPERATOR) {
-            LOG.info(NodeLogging.REPETITIVE,
+            LOG.info(
+                    NodeLogging.REPETITIVE,
                     "aborted the transaction of {} at an operator's request",
                     ClientText.escaped(transactionalId, LOGGED_CHARS_MAX));
         }

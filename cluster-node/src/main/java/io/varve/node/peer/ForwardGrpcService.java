@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.peer;
 
-import io.varve.proto.v1.RecordServiceGrpc;
 import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -16,6 +15,7 @@ import io.varve.grpc.call.Replies;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.proto.internal.v1.ForwardReadResponse;
 import io.varve.proto.internal.v1.ForwardServiceGrpc;
+import io.varve.proto.v1.RecordServiceGrpc;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -23,7 +23,8 @@ import java.util.concurrent.TimeUnit;
 /** {@code varve.internal.v1.ForwardService}. */
 public final class ForwardGrpcService {
     /** The one method of the public {@code RecordService} that the peer port serves, for forwarded conditional appends. */
-    static final ServiceDescriptor CONDITIONAL_APPENDS = new ServiceDescriptor(RecordServiceGrpc.SERVICE_NAME, RecordServiceGrpc.getAppendIfMethod());
+    static final ServiceDescriptor CONDITIONAL_APPENDS =
+            new ServiceDescriptor(RecordServiceGrpc.SERVICE_NAME, RecordServiceGrpc.getAppendIfMethod());
 
     private ForwardGrpcService() {}
 

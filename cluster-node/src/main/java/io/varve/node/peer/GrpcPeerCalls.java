@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.peer;
 
-import io.varve.proto.internal.v1.TransactionPeerServiceGrpc;
 import com.google.protobuf.Message;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -19,6 +18,7 @@ import io.varve.proto.internal.v1.InspectionServiceGrpc;
 import io.varve.proto.internal.v1.RefusalServiceGrpc;
 import io.varve.proto.internal.v1.ReplicaServiceGrpc;
 import io.varve.proto.internal.v1.SettingsServiceGrpc;
+import io.varve.proto.internal.v1.TransactionPeerServiceGrpc;
 import io.varve.proto.internal.v1.VoteServiceGrpc;
 import java.time.Duration;
 import java.util.Map;
@@ -41,7 +41,9 @@ public final class GrpcPeerCalls implements PeerCalls {
                     SettingsServiceGrpc.getServiceDescriptor(),
                     RefusalServiceGrpc.getServiceDescriptor(),
                     CertificateServiceGrpc.getServiceDescriptor(),
-                    TransactionPeerServiceGrpc.getServiceDescriptor(), ForwardGrpcService.CONDITIONAL_APPENDS, VoteServiceGrpc.getServiceDescriptor())
+                    TransactionPeerServiceGrpc.getServiceDescriptor(),
+                    ForwardGrpcService.CONDITIONAL_APPENDS,
+                    VoteServiceGrpc.getServiceDescriptor())
             .flatMap(service -> service.getMethods().stream())
             .collect(Collectors.toUnmodifiableMap(
                     method -> ((MethodDescriptor.ReflectableMarshaller<?>) method.getRequestMarshaller())

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.peer;
 
-import io.varve.grpc.call.Replies;
 import io.grpc.BindableService;
-import io.varve.proto.internal.v1.TransactionPeerServiceGrpc;
-import io.varve.broker.transaction.NodeTransactions;
 import io.grpc.stub.ServerCalls;
-import java.util.concurrent.Executor;
+import io.varve.broker.transaction.NodeTransactions;
+import io.varve.grpc.call.Replies;
 import io.varve.grpc.call.ServiceBinder;
+import io.varve.proto.internal.v1.TransactionPeerServiceGrpc;
+import java.util.concurrent.Executor;
+
 /** {@code varve.internal.v1.TransactionPeerService}. */
 public final class TransactionPeerGrpcService {
     private TransactionPeerGrpcService() {}
@@ -20,11 +21,14 @@ public final class TransactionPeerGrpcService {
      */
     public static BindableService of(NodeTransactions transactions, Executor calls) {
         return new ServiceBinder(TransactionPeerServiceGrpc.getServiceDescriptor(), Runnable::run)
-                .peer(TransactionPeerServiceGrpc.getAdmitWriteMethod(), transactions.local()::admit)
-                .peer(TransactionPeerServiceGrpc.getWriteMarkersMethod(), transactions.markers()::write)
-                .stream(
-                        TransactionPeerServiceGrpc.getForwardTransactionCallMethod(),
-                        ServerCalls.asyncUnaryCall((request, observer) -> Replies.send(
-                                transactions.call(request), observer, request.hasEnd() ? Runnable::run : calls, () -> {})));
+                        .peer(TransactionPeerServiceGrpc.getAdmitWriteMethod(), transactions.local()::admit)
+                        .peer(TransactionPeerServiceGrpc.getWriteMarkersMethod(), transactions.markers()::write)
+                        .stream(
+                                TransactionPeerServiceGrpc.getForwardTransactionCallMethod(),
+                                ServerCalls.asyncUnaryCall((request, observer) -> Replies.send(
+                                        transactions.call(request),
+                                        observer,
+                                        request.hasEnd() ? Runnable::run : calls,
+                                        () -> {})));
     }
 }

@@ -9,9 +9,10 @@ import { h, render } from "./preact.js";
 import { recordsPage } from "./records.js";
 import { partitionPage, topicPage, topicsPage } from "./topics.js";
 import { sample } from "./traffic.js";
+import { transactionPage, transactionsPage } from "./transactions.js";
 
 const REFRESH_MILLIS = 2000;
-const TABS = { cluster: "Cluster", topics: "Topics", groups: "Groups" };
+const TABS = { cluster: "Cluster", topics: "Topics", groups: "Groups", transactions: "Transactions" };
 const PAGES = {
   cluster: { tab: "cluster", load: clusterPage, title: () => "Cluster" },
   node: { tab: "cluster", load: nodePage, title: ({ id }) => `Node ${id}` },
@@ -21,6 +22,8 @@ const PAGES = {
   records: { tab: "topics", load: recordsPage, title: ({ topic }) => `Records of ${topic}` },
   groups: { tab: "groups", load: groupsPage, title: () => "Groups" },
   group: { tab: "groups", load: groupPage, title: ({ group }) => `Group ${group}` },
+  transactions: { tab: "transactions", load: transactionsPage, title: () => "Transactions" },
+  transaction: { tab: "transactions", load: transactionPage, title: ({ id }) => `Transaction ${id}` },
 };
 
 /** One stay on a page: answers to an earlier one are dropped with it. */

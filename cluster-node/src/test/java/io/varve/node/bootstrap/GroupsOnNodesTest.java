@@ -108,6 +108,8 @@ class GroupsOnNodesTest {
         await().atMost(LIMIT).until(() -> describe(nodes.get(0), "billing").getState() == GroupState.GROUP_STATE_EMPTY);
         reset(false);
         assertThat(positions(nodes.get(2), "billing").get(0).getOffset()).isEqualTo(7);
+
+        TransactionsAcrossNodes.check(nodes, "billing");
     }
 
     @Test

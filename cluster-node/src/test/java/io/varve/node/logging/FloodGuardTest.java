@@ -79,6 +79,21 @@ class FloodGuardTest {
     }
 
     @Test
+    void shouldPrintAMarkedInfoLineOncePerInterval() {
+        assertThat(Stream.of("a", "b", "c")
+                        .map(id -> {
+                            var line = new LoggingEvent(
+                                    "", context.getLogger(OURS), Level.INFO, "aborted {}", null, new Object[] {id});
+                            line.addMarker(NodeLogging.REPETITIVE);
+                            line.setTimeStamp(nowMillis);
+                            return guard.filter(line);
+                        })
+                        .filter(Objects::nonNull))
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .containsExactly("aborted a");
+    }
+
+    @Test
     void shouldKeepTheStackTraceOfAnUnexpectedFailure() {
         for (Throwable bug : List.of(
                 new IllegalStateException(),

@@ -34,6 +34,7 @@ class ConsoleIT {
         try (Browser browser = new Browser()) {
             browser.open(nodes.http(1).toString()).sees("● healthy", "3 of 3", "No topics yet");
             browser.looksRight("empty");
+            browser.press("Transactions").sees("There are no open transactions");
             try (Shop shop = new Shop(nodes.client())) {
                 browser.press("Groups").sees("billing", "stable", "audit");
                 browser.looksRight("groups");

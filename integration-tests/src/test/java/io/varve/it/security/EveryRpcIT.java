@@ -28,6 +28,8 @@ import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.AddPartition;
 import io.varve.proto.v1.Authorization;
 import io.varve.proto.v1.GetMetadataRequest;
+import io.varve.proto.v1.InitTransactionsRequest;
+import io.varve.proto.v1.ListTransactionsRequest;
 import io.varve.proto.v1.Options;
 import io.varve.proto.v1.ProduceRequest;
 import io.varve.proto.v1.Resource;
@@ -199,6 +201,7 @@ class EveryRpcIT {
                 member.poll(Duration.ofMillis(100));
             }
         }
+        createTransactionalId();
         Map<String, Sample> samples = Map.of(
                 "Produce",
                 new Sample(
@@ -226,6 +229,8 @@ class EveryRpcIT {
                 new Sample(NOTHING, true),
                 "ListPartitions",
                 new Sample(NOTHING, true),
+                "ListTransactions",
+                new Sample(NOTHING, true),
                 "ListGroups",
                 new Sample(NOTHING, true));
         try (RawCalls calls = atThePublicPort()) {
@@ -244,6 +249,27 @@ class EveryRpcIT {
                     takeBack.run();
                 }
             }
+        }
+    }
+
+    /** A node lists its ids once all its shards are loaded. */
+    private static void createTransactionalId() throws Exception {
+        try (RawCalls calls = atThePublicPort()) {
+            Runnable takeBack = node.allow("nobody", "WRITE TRANSACTIONAL_ID hidden");
+            var init = InitTransactionsRequest.newBuilder()
+                    .setTransactionalId("hidden")
+                    .setTimeoutMs(1_000);
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> calls.call("varve.v1.TransactionService/InitTransactions", NOBODY, init.build())
+                            .status()
+                            .isOk());
+            Message all = ListTransactionsRequest.getDefaultInstance();
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> calls.call("varve.v1.TransactionService/ListTransactions", NOBODY, all)
+                            .first()
+                            .toStringUtf8()
+                            .contains("hidden"));
+            takeBack.run();
         }
     }
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
-import java.nio.charset.StandardCharsets;
-import org.jspecify.annotations.Nullable;
 import io.netty.buffer.ByteBuf;
 import io.varve.proto.Uuids;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes everything of a bulk message that comes before its payload, as the generated class would: fields in the

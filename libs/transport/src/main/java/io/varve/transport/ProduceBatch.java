@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
-import org.jspecify.annotations.Nullable;
 import io.netty.buffer.ByteBuf;
 import io.varve.proto.v1.Acks;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One `ProduceRequest`, its payload outside the heap of protobuf objects. Whoever holds the message owns one reference
@@ -19,7 +19,14 @@ import java.util.UUID;
  * @param batch one RecordBatch, from reader to writer index; empty when absent
  */
 public record ProduceBatch(
-        long number, UUID topicId, int partition, int leaderEpoch, Acks acks, int timeoutMs, Terms terms, ByteBuf batch) {
+        long number,
+        UUID topicId,
+        int partition,
+        int leaderEpoch,
+        Acks acks,
+        int timeoutMs,
+        Terms terms,
+        ByteBuf batch) {
     /**
      * The transaction or the condition under which a batch is appended.
      *
@@ -31,7 +38,8 @@ public record ProduceBatch(
     }
 
     /** For a batch outside a transaction and without a condition. */
-    public ProduceBatch(long number, UUID topicId, int partition, int leaderEpoch, Acks acks, int timeoutMs, ByteBuf batch) {
+    public ProduceBatch(
+            long number, UUID topicId, int partition, int leaderEpoch, Acks acks, int timeoutMs, ByteBuf batch) {
         this(number, topicId, partition, leaderEpoch, acks, timeoutMs, Terms.NONE, batch);
     }
 

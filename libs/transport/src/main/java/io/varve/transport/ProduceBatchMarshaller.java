@@ -44,8 +44,12 @@ final class ProduceBatchMarshaller implements MethodDescriptor.Marshaller<Produc
                 .int32(ProduceRequest.LEADER_EPOCH_FIELD_NUMBER, message.leaderEpoch())
                 .int32(ProduceRequest.ACKS_FIELD_NUMBER, message.acks().getNumber())
                 .int32(ProduceRequest.TIMEOUT_MS_FIELD_NUMBER, message.timeoutMs())
- .string(ProduceRequest.TRANSACTIONAL_ID_FIELD_NUMBER, message.terms().transactionalId())
- .optionalInt64(ProduceRequest.EXPECTED_END_OFFSET_FIELD_NUMBER, message.terms().expectedEndOffset())
+                .string(
+                        ProduceRequest.TRANSACTIONAL_ID_FIELD_NUMBER,
+                        message.terms().transactionalId())
+                .optionalInt64(
+                        ProduceRequest.EXPECTED_END_OFFSET_FIELD_NUMBER,
+                        message.terms().expectedEndOffset())
                 .payload(ProduceRequest.BATCH_FIELD_NUMBER, message.batch());
     }
 
@@ -61,7 +65,7 @@ final class ProduceBatchMarshaller implements MethodDescriptor.Marshaller<Produc
         private int leaderEpoch;
         private Acks acks = Acks.ACKS_UNSPECIFIED;
         private int timeoutMs;
- private ProduceBatch.Terms terms = ProduceBatch.Terms.NONE;
+        private ProduceBatch.Terms terms = ProduceBatch.Terms.NONE;
 
         ProduceBuilder(PayloadReader payloads) {
             super("ProduceRequest", payloads);
@@ -84,10 +88,10 @@ final class ProduceBatchMarshaller implements MethodDescriptor.Marshaller<Produc
                 acks = known != null ? known : Acks.UNRECOGNIZED;
             } else if (tag == TIMEOUT_MS_TAG) {
                 timeoutMs = (int) in.readVarint();
- } else if (tag == TRANSACTIONAL_ID_TAG) {
- terms = new ProduceBatch.Terms(readString(in), terms.expectedEndOffset());
- } else if (tag == EXPECTED_END_OFFSET_TAG) {
- terms = new ProduceBatch.Terms(terms.transactionalId(), in.readVarint());
+            } else if (tag == TRANSACTIONAL_ID_TAG) {
+                terms = new ProduceBatch.Terms(readString(in), terms.expectedEndOffset());
+            } else if (tag == EXPECTED_END_OFFSET_TAG) {
+                terms = new ProduceBatch.Terms(terms.transactionalId(), in.readVarint());
             } else {
                 return false;
             }

@@ -16,15 +16,27 @@ import org.jspecify.annotations.Nullable;
  * @param batches whole RecordBatches, from reader to writer index; empty when only the numbers changed
  */
 public record SubscribeBatches(
-        int subscription,
-        @Nullable Error error,
-        Offsets offsets, int leaderEpoch, int throttleMs, ByteBuf batches) {
+        int subscription, @Nullable Error error, Offsets offsets, int leaderEpoch, int throttleMs, ByteBuf batches) {
     /** @param nextOffset where the subscription continues if aborted batches were left out at the end; otherwise 0 */
     public record Offsets(long highWatermark, long lastStableOffset, long logStartOffset, long nextOffset) {}
 
     /** For a response that leaves out no batch at its end. */
-    public SubscribeBatches(int subscription, @Nullable Error error, long highWatermark, long lastStableOffset, long logStartOffset, int leaderEpoch, int throttleMs, ByteBuf batches) {
-        this(subscription, error, new Offsets(highWatermark, lastStableOffset, logStartOffset, 0), leaderEpoch, throttleMs, batches);
+    public SubscribeBatches(
+            int subscription,
+            @Nullable Error error,
+            long highWatermark,
+            long lastStableOffset,
+            long logStartOffset,
+            int leaderEpoch,
+            int throttleMs,
+            ByteBuf batches) {
+        this(
+                subscription,
+                error,
+                new Offsets(highWatermark, lastStableOffset, logStartOffset, 0),
+                leaderEpoch,
+                throttleMs,
+                batches);
     }
 
     public long highWatermark() {

@@ -44,7 +44,7 @@ final class SubscribeBatchesMarshaller implements MethodDescriptor.Marshaller<Su
                 .int64(SubscribeResponse.LOG_START_OFFSET_FIELD_NUMBER, message.logStartOffset())
                 .int32(SubscribeResponse.LEADER_EPOCH_FIELD_NUMBER, message.leaderEpoch())
                 .int32(SubscribeResponse.THROTTLE_MS_FIELD_NUMBER, message.throttleMs())
-.int64(SubscribeResponse.NEXT_OFFSET_FIELD_NUMBER, message.nextOffset())
+                .int64(SubscribeResponse.NEXT_OFFSET_FIELD_NUMBER, message.nextOffset())
                 .payload(SubscribeResponse.BATCHES_FIELD_NUMBER, message.batches());
     }
 
@@ -61,7 +61,7 @@ final class SubscribeBatchesMarshaller implements MethodDescriptor.Marshaller<Su
         private long logStartOffset;
         private int leaderEpoch;
         private int throttleMs;
-private long nextOffset;
+        private long nextOffset;
 
         SubscribeBuilder(PayloadReader payloads) {
             super("SubscribeResponse", payloads);
@@ -85,8 +85,8 @@ private long nextOffset;
                 leaderEpoch = (int) in.readVarint();
             } else if (tag == THROTTLE_MS_TAG) {
                 throttleMs = (int) in.readVarint();
-} else if (tag == NEXT_OFFSET_TAG) {
-nextOffset = in.readVarint();
+            } else if (tag == NEXT_OFFSET_TAG) {
+                nextOffset = in.readVarint();
             } else {
                 return false;
             }
@@ -97,7 +97,8 @@ nextOffset = in.readVarint();
         SubscribeBatches build(ByteBuf batches) {
             return new SubscribeBatches(
                     subscription,
-                    error, new SubscribeBatches.Offsets(highWatermark, lastStableOffset, logStartOffset, nextOffset),
+                    error,
+                    new SubscribeBatches.Offsets(highWatermark, lastStableOffset, logStartOffset, nextOffset),
                     leaderEpoch,
                     throttleMs,
                     batches);

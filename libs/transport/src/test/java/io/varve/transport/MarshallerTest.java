@@ -261,7 +261,9 @@ class MarshallerTest {
                 r.getPartition(),
                 r.getLeaderEpoch(),
                 r.getAcks(),
-                r.getTimeoutMs(), new ProduceBatch.Terms(r.getTransactionalId(), r.hasExpectedEndOffset() ? r.getExpectedEndOffset() : null),
+                r.getTimeoutMs(),
+                new ProduceBatch.Terms(
+                        r.getTransactionalId(), r.hasExpectedEndOffset() ? r.getExpectedEndOffset() : null),
                 payload(r.getBatch(), random));
     }
 
@@ -269,7 +271,8 @@ class MarshallerTest {
         return new SubscribeBatches(
                 r.getSubscription(),
                 r.hasError() ? r.getError() : null,
-                new SubscribeBatches.Offsets(r.getHighWatermark(), r.getLastStableOffset(), r.getLogStartOffset(), r.getNextOffset()),
+                new SubscribeBatches.Offsets(
+                        r.getHighWatermark(), r.getLastStableOffset(), r.getLogStartOffset(), r.getNextOffset()),
                 r.getLeaderEpoch(),
                 r.getThrottleMs(),
                 payload(r.getBatches(), random));
@@ -298,11 +301,12 @@ class MarshallerTest {
     private static ProduceRequest take(ProduceBatch b) {
         ByteString batch = ByteString.copyFrom(ByteBufUtil.getBytes(b.batch()));
         b.release();
-ProduceRequest.Builder builder = ProduceRequest.newBuilder();
-if (b.terms().expectedEndOffset() != null) {
-builder.setExpectedEndOffset(b.terms().expectedEndOffset());
-}
-return builder.setNumber(b.number()).setTransactionalId(b.terms().transactionalId())
+        ProduceRequest.Builder builder = ProduceRequest.newBuilder();
+        if (b.terms().expectedEndOffset() != null) {
+            builder.setExpectedEndOffset(b.terms().expectedEndOffset());
+        }
+        return builder.setNumber(b.number())
+                .setTransactionalId(b.terms().transactionalId())
                 .setTopicId(Uuids.toBytes(b.topicId()))
                 .setPartition(b.partition())
                 .setLeaderEpoch(b.leaderEpoch())
@@ -319,7 +323,8 @@ return builder.setNumber(b.number()).setTransactionalId(b.terms().transactionalI
                 .setLastStableOffset(b.lastStableOffset())
                 .setLogStartOffset(b.logStartOffset())
                 .setLeaderEpoch(b.leaderEpoch())
-                .setThrottleMs(b.throttleMs()).setNextOffset(b.nextOffset())
+                .setThrottleMs(b.throttleMs())
+                .setNextOffset(b.nextOffset())
                 .setBatches(ByteString.copyFrom(ByteBufUtil.getBytes(b.batches())));
         if (b.error() != null) {
             builder.setError(b.error());

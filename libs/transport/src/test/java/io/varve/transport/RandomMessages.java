@@ -29,10 +29,11 @@ final class RandomMessages {
 
     static ProduceRequest produce(Random random) {
         ProduceRequest.Builder builder = ProduceRequest.newBuilder();
-if (random.nextBoolean()) {
-builder.setExpectedEndOffset(number(random));
-}
-return builder.setNumber(number(random)).setTransactionalId("caf\u00e9-".repeat(random.nextInt(3)))
+        if (random.nextBoolean()) {
+            builder.setExpectedEndOffset(number(random));
+        }
+        return builder.setNumber(number(random))
+                .setTransactionalId("caf\u00e9-".repeat(random.nextInt(3)))
                 .setTopicId(bytes(random, 16))
                 .setPartition((int) number(random))
                 .setLeaderEpoch((int) number(random))
@@ -49,7 +50,8 @@ return builder.setNumber(number(random)).setTransactionalId("caf\u00e9-".repeat(
                 .setLastStableOffset(number(random))
                 .setLogStartOffset(number(random))
                 .setLeaderEpoch((int) number(random))
-                .setThrottleMs((int) number(random)).setNextOffset(number(random))
+                .setThrottleMs((int) number(random))
+                .setNextOffset(number(random))
                 .setBatches(payload(random));
         if (random.nextInt(3) == 0) {
             builder.setError(Error.newBuilder()

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.grpc.control;
 
-import io.varve.proto.v1.TransactionServiceGrpc;
-import io.varve.broker.transaction.TransactionOperations;
 import io.grpc.BindableService;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
@@ -18,6 +16,7 @@ import io.varve.broker.admin.RecoveryAdmin;
 import io.varve.broker.admin.SecurityAdmin;
 import io.varve.broker.admin.TopicAdmin;
 import io.varve.broker.group.GroupOperations;
+import io.varve.broker.transaction.TransactionOperations;
 import io.varve.grpc.call.CallContext;
 import io.varve.grpc.call.Replies;
 import io.varve.grpc.call.ServiceBinder;
@@ -32,6 +31,7 @@ import io.varve.proto.v1.SecurityServiceGrpc;
 import io.varve.proto.v1.SessionRequest;
 import io.varve.proto.v1.SessionResponse;
 import io.varve.proto.v1.TopicServiceGrpc;
+import io.varve.proto.v1.TransactionServiceGrpc;
 import io.varve.proto.v1.WatchMetadataRequest;
 import io.varve.proto.v1.WatchMetadataResponse;
 import java.util.List;
@@ -67,7 +67,8 @@ public final class ControlServices implements AutoCloseable {
                 recoveryService(),
                 securityService(),
                 metadataService(),
-                groupService(), transactionService());
+                groupService(),
+                transactionService());
     }
 
     private BindableService topicService() {
@@ -173,17 +174,18 @@ public final class ControlServices implements AutoCloseable {
     }
 
     private BindableService transactionService() {
- TransactionOperations transactions = broker.transactions();
- return new ServiceBinder(TransactionServiceGrpc.getServiceDescriptor(), replies)
-.async(TransactionServiceGrpc.getInitTransactionsMethod(), transactions::initTransactions)
-.async(TransactionServiceGrpc.getEndTransactionMethod(), transactions::endTransaction)
-.async(TransactionServiceGrpc.getListTransactionsMethod(), transactions::listTransactions)
-.async(TransactionServiceGrpc.getDescribeTransactionsMethod(), transactions::describeTransactions)
-.async(TransactionServiceGrpc.getAbortTransactionMethod(), transactions::abortTransaction)
-.async(TransactionServiceGrpc.getListOpenTransactionsMethod(), transactions::listOpenTransactions)
-.async(TransactionServiceGrpc.getAbortHangingTransactionMethod(), transactions::abortHangingTransaction)
-;
-}
+        TransactionOperations transactions = broker.transactions();
+        return new ServiceBinder(TransactionServiceGrpc.getServiceDescriptor(), replies)
+                .async(TransactionServiceGrpc.getInitTransactionsMethod(), transactions::initTransactions)
+                .async(TransactionServiceGrpc.getEndTransactionMethod(), transactions::endTransaction)
+                .async(TransactionServiceGrpc.getListTransactionsMethod(), transactions::listTransactions)
+                .async(TransactionServiceGrpc.getDescribeTransactionsMethod(), transactions::describeTransactions)
+                .async(TransactionServiceGrpc.getAbortTransactionMethod(), transactions::abortTransaction)
+                .async(TransactionServiceGrpc.getListOpenTransactionsMethod(), transactions::listOpenTransactions)
+                .async(
+                        TransactionServiceGrpc.getAbortHangingTransactionMethod(),
+                        transactions::abortHangingTransaction);
+    }
 
     private void watch(WatchMetadataRequest request, StreamObserver<WatchMetadataResponse> observer) {
         var client = (ServerCallStreamObserver<WatchMetadataResponse>) observer;

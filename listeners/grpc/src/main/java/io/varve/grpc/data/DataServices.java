@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.grpc.data;
 
-import java.util.stream.Stream;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -31,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** {@code ProduceService}, {@code ConsumeService} and {@code RecordService} of {@code varve.v1}. <i>Thread-safe.</i> */
 public final class DataServices implements AutoCloseable {
@@ -67,14 +67,15 @@ public final class DataServices implements AutoCloseable {
                 service(
                         RecordServiceGrpc.getServiceDescriptor(),
                         unary(RecordServiceGrpc.getAppendMethod(), plane.appends()::append),
-unary(RecordServiceGrpc.getAppendIfMethod(), plane.appends()::appendIf),
+                        unary(RecordServiceGrpc.getAppendIfMethod(), plane.appends()::appendIf),
                         ServerMethodDefinition.create(RecordServiceGrpc.getReadMethod(), this::read)));
     }
 
     /** The bulk methods have marshallers of their own, so the generated descriptor cannot be used as it is. */
     private static ServerServiceDefinition service(
             ServiceDescriptor generated, ServerMethodDefinition<?, ?>... methods) {
-        ServiceDescriptor.Builder descriptor = ServiceDescriptor.newBuilder(generated.getName()).setSchemaDescriptor(generated.getSchemaDescriptor());
+        ServiceDescriptor.Builder descriptor =
+                ServiceDescriptor.newBuilder(generated.getName()).setSchemaDescriptor(generated.getSchemaDescriptor());
         Stream.of(methods).forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
         ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(descriptor.build());
         Stream.of(methods).forEach(service::addMethod);

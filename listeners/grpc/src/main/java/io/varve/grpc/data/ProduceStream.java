@@ -64,8 +64,9 @@ final class ProduceStream extends DataStream<ProduceBatch, ProduceResponse, Prod
             nextNumber++;
             inFlight++;
             typicalBytes = Math.max(1, typicalBytes + (batch.batch().readableBytes() - typicalBytes) / 4);
-            AppendOptions options = AppendOptions.DEFAULT.inTransaction(batch.terms().transactionalId(), true);
-appender.append(appender.topic("", batch.topicId()), batch, options, new PendingBatch(batch));
+            AppendOptions options =
+                    AppendOptions.DEFAULT.inTransaction(batch.terms().transactionalId(), true);
+            appender.append(appender.topic("", batch.topicId()), batch, options, new PendingBatch(batch));
             requestMore();
         }
     }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.grpc.data;
 
-import io.netty.buffer.ByteBuf;
-import io.varve.broker.data.VisibleBatches;
-import io.varve.broker.data.PartitionQueries;
 import io.grpc.ServerCall;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.data.ReadHandle;
 import io.varve.broker.data.ReadSession;
+import io.varve.broker.data.VisibleBatches;
 import io.varve.broker.error.BrokerException;
 import io.varve.grpc.call.CallContext;
 import io.varve.proto.ErrorReasons;
@@ -244,8 +244,10 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
     }
 
     private void write(Subscription subscription, Delivery delivery, ByteBuf batches, long nextOffset) {
-        var offsets = new SubscribeBatches.Offsets(delivery.highWatermark(), delivery.lastStableOffset(), delivery.logStartOffset(), nextOffset);
-        write(new SubscribeBatches(subscription.id, null, offsets, delivery.leaderEpoch(), reads.throttleMillis(), batches));
+        var offsets = new SubscribeBatches.Offsets(
+                delivery.highWatermark(), delivery.lastStableOffset(), delivery.logStartOffset(), nextOffset);
+        write(new SubscribeBatches(
+                subscription.id, null, offsets, delivery.leaderEpoch(), reads.throttleMillis(), batches));
     }
 
     private void end(int id, Error error) {
@@ -304,7 +306,9 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
                     wanted.getOffset(),
                     wanted.getLastReadEpoch(),
                     wanted.getCurrentLeaderEpoch(),
-                    wanted.getCreditBytes(), window, PartitionQueries.isolation(wanted.getIsolation()));
+                    wanted.getCreditBytes(),
+                    window,
+                    PartitionQueries.isolation(wanted.getIsolation()));
             this.handle = reads.open(reads.topic("", topicId), wanted.getPartition(), request, this);
         }
 

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.diagnostics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.broker.fixture.TestBatch;
+import io.varve.broker.fixture.TestBroker;
+import io.varve.broker.fixture.TestDataPlane;
+import io.varve.broker.fixture.TestProducer;
+import io.varve.broker.security.Caller;
+import io.varve.proto.v1.ClusterProblem;
+import io.varve.record.BatchHeader;
+import io.varve.record.CoordinatorPosition;
+import io.varve.replication.AckLevel;
+import io.varve.replication.Append;
+import io.varve.replication.AppendResult;
+import io.varve.replication.CoordinatorCheck;
+import io.varve.storage.Chunk;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+class TransactionExplanationsTest {
+    private final TestDataPlane data;
+    private final TestBroker node;
+
+    TransactionExplanationsTest(@TempDir Path path) {
+        data = new TestDataPlane(path);
+        node = new TestBroker(data);
+    }
+
+    @AfterEach
+    void close() {
+        node.close();
+        data.close();
+    }
+
+    private List<ClusterProblem> explain(Caller caller, long nowMillis) {
+        return new TransactionExplanations(
+                        node.broker.transactions(), data.plane.queries(), () -> nowMillis, Duration.ofMinutes(1))
+                .of(caller, data.image.get(), TestDataPlane.NAME, OptionalInt.empty())
+                .join();
+    }
+
+    private long startMillis(int partition) {
+        return data.partition(partition)
+                .openTransactions()
+                .join()
+                .transactions()
+                .get(0)
+                .startMillis();
+    }
+
+    @Test
+    void shouldNameTheTransactionThatReadersWaitForToThoseWhoMaySeeIt() {
+        data.fill(1, 3, 10);
+        TestProducer producer = new TestProducer(data, "billing-7");
+        producer.send(1, 10);
+        long later = startMillis(1) + 43_000;
+        assertThat(explain(Caller.cluster(), startMillis(1)))
+                .as("a young transaction")
+                .isEmpty();
+
+        assertThat(explain(Caller.cluster(), later)).singleElement().satisfies(found -> {
+            assertThat(TransactionExplanations.isNotice(found)).isTrue();
+            assertThat(found.getMessage())
+                    .contains("orders:1 wait at offset 3 for transaction billing-7", "open for 43 s", "aborts it in");
+            assertThat(found.getNextStep()).contains("`varve transaction abort billing-7`");
+        });
+        Caller user = data.security.user("user");
+        data.security.enforce();
+        assertThat(explain(user, later))
+                .singleElement()
+                .asString()
+                .contains("OPEN_TRANSACTION")
+                .doesNotContain("billing-7");
+
+        producer.end(true);
+        assertThat(explain(Caller.cluster(), later)).isEmpty();
+    }
+
+    @Test
+    void shouldTellAHangingTransactionFromOneWhoseCoordinatorIsUnavailable() {
+        data.transactions.start();
+        byte[] batch = TestBatch.of(1, 10);
+        BatchHeader.setProducer(ByteBuffer.wrap(batch), 0, 77, (short) 0, 0, true);
+        CompletableFuture<AppendResult> result = new CompletableFuture<>();
+        CoordinatorCheck lost =
+                callback -> callback.accept(new CoordinatorCheck.Admitted(new CoordinatorPosition(1, 0)));
+        long deadlineNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        data.partition(0)
+                .append(new Append(
+                        Chunk.of(data.buffer(batch)),
+                        AckLevel.ALL,
+                        0,
+                        deadlineNanos,
+                        result::complete,
+                        false,
+                        lost,
+                        Append.ANY_OFFSET));
+        assertThat(result.join()).isInstanceOf(AppendResult.Appended.class);
+        long later = startMillis(0) + 43_000;
+
+        assertThat(explain(Caller.cluster(), later)).singleElement().satisfies(found -> {
+            assertThat(found.getReason()).isEqualTo("HANGING_TRANSACTION");
+            assertThat(found.getNextStep()).contains("`varve transaction abort --partition orders:0 --offset 0`");
+        });
+
+        data.transactions.parts.coordinator().runtime().onLeadingEnded(0, 1);
+        assertThat(explain(Caller.cluster(), later))
+                .extracting(ClusterProblem::getReason)
+                .containsExactly("COORDINATOR_NOT_AVAILABLE");
+    }
+}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.health;
+
+import io.varve.broker.diagnostics.NodeProblems;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/** Warns of a transaction that has outlived every possible timeout, and so has lost its marker or its coordinator's record (T14). */
+public final class HangingTransactionCheck {
+    private static final String COMPONENT = "transactions";
+    private static final Duration GRACE = Duration.ofMinutes(5);
+
+    private final NodeHealth health;
+    private final Duration maxTimeout;
+
+    public HangingTransactionCheck(NodeHealth health, Duration maxTimeout) {
+        this.health = health;
+        this.maxTimeout = maxTimeout;
+    }
+
+    /** @param startMillis for each led partition that has an open transaction, as TOPIC:PARTITION, when its oldest one began */
+    public void update(Map<String, Long> startMillis, long nowMillis) {
+        long limitMillis = maxTimeout.plus(GRACE).toMillis();
+        List<Map.Entry<String, Long>> hanging = startMillis.entrySet().stream()
+                .filter(one -> nowMillis - one.getValue() > limitMillis)
+                .sorted(Map.Entry.comparingByValue())
+                .toList();
+        if (hanging.isEmpty()) {
+            health.clear(COMPONENT);
+            return;
+        }
+        health.warn(
+                COMPONENT,
+                NodeProblems.HANGING_TRANSACTION,
+                "a transaction has blocked the committed readers of "
+                        + hanging.get(0).getKey() + " for "
+                        + (nowMillis - hanging.get(0).getValue()) / 1000 + " s, although the longest timeout is "
+                        + maxTimeout.toSeconds() + " s"
+                        + (hanging.size() == 1 ? "" : "; " + hanging.size() + " partitions are affected"));
+    }
+}
