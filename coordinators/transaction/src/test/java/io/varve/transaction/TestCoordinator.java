@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.transaction;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.coordinator.CoordinatorLog;
+import io.varve.coordinator.ManualLoop;
+import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.TopicsView;
+import io.varve.proto.internal.v1.Marker;
+import io.varve.proto.internal.v1.MarkerResult;
+import io.varve.proto.internal.v1.WriteMarkersRequest;
+import io.varve.proto.internal.v1.WriteMarkersResponse;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.TransactionDescription;
+import io.varve.record.BatchHeader;
+import io.varve.record.CoordinatorPosition;
+import io.varve.transaction.machine.PartitionId;
+import io.varve.transaction.machine.ProducerIdAndEpoch;
+import io.varve.transaction.machine.TransactionSettings;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A coordinator that leads the shard of {@link #ID}, with a log in memory and leaders that the test answers for. */
+final class TestCoordinator implements MarkerPort {
+    static final String ID = "billing";
+    static final int SHARD = TransactionSettings.TOPIC.shardOf(ID);
+    static final int TIMEOUT_MILLIS = 10_000;
+    static final UUID ORDERS = new UUID(1, 1);
+    static final PartitionId FIRST = new PartitionId(ORDERS, 0);
+    static final PartitionId SECOND = new PartitionId(ORDERS, 1);
+
+    record Sent(int node, WriteMarkersRequest request, CompletableFuture<WriteMarkersResponse> response) {
+        void answer(@Nullable Error error) {
+            MarkerResult result = error == null
+                    ? MarkerResult.getDefaultInstance()
+                    : MarkerResult.newBuilder().setError(error).build();
+            response.complete(WriteMarkersResponse.newBuilder()
+                    .addAllResults(Collections.nCopies(request.getMarkersCount(), result))
+                    .build());
+        }
+    }
+
+    final ManualLoop loop = new ManualLoop();
+    final Log log = new Log();
+    final Map<PartitionId, MarkerPort.Leader> leaders =
+            new HashMap<>(Map.of(FIRST, new MarkerPort.Leader(1, 5), SECOND, new MarkerPort.Leader(1, 6)));
+    final Deque<Sent> unanswered = new ArrayDeque<>();
+    final List<Marker> markers = new ArrayList<>();
+    final TransactionCoordinator coordinator;
+    boolean commitsWrites = true;
+    boolean commitsMarkers = true;
+    private long nextProducerId = 100;
+    private int epoch;
+
+    TestCoordinator(TransactionSettings settings) {
+        coordinator = new TransactionCoordinator(
+                settings,
+                () -> CompletableFuture.completedFuture(nextProducerId++),
+                this,
+                TransactionObserver.NONE,
+                loop,
+                (doing, cause) -> {
+                    throw new AssertionError(doing, cause);
+                });
+        TopicsView.Topic orders = new TopicsView.Topic(ORDERS, "orders", 2, false);
+        coordinator.runtime().topicsChanged(new TopicsView(1, Map.of(ORDERS, orders), Map.of("orders", orders)));
+        failOver();
+    }
+
+    /** Loads the shard in a new epoch, as another node would. */
+    void failOver() {
+        coordinator.runtime().onLeading(SHARD, ++epoch, log);
+        settle();
+    }
+
+    void advance(long millis) {
+        loop.advance(millis);
+        settle();
+    }
+
+    void settle() {
+        loop.runUntilIdle();
+        while ((commitsWrites && !log.pending.isEmpty()) || (commitsMarkers && !unanswered.isEmpty())) {
+            if (commitsWrites && !log.pending.isEmpty()) {
+                Log.Pending write = log.pending.remove();
+                write.appending().onAppended(log.store(write.batch()));
+            } else {
+                unanswered.remove().answer(null);
+            }
+            loop.runUntilIdle();
+        }
+    }
+
+    <A> CompletableFuture<A> run(CompletableFuture<A> call) {
+        settle();
+        return call;
+    }
+
+    <A> A get(CompletableFuture<A> call) {
+        assertThat(run(call)).isDone();
+        return call.join();
+    }
+
+    Error refusal(CompletableFuture<?> call) {
+        assertThat(run(call)).isCompletedExceptionally();
+        return ((CoordinatorException) call.handle((value, failure) -> failure).join()).error();
+    }
+
+    ProducerIdAndEpoch init() {
+        return get(coordinator.init(ID, TIMEOUT_MILLIS, null));
+    }
+
+    CompletableFuture<CoordinatorPosition> write(ProducerIdAndEpoch producer, PartitionId partition) {
+        return run(coordinator.admit(ID, producer, partition, true));
+    }
+
+    CompletableFuture<ProducerIdAndEpoch> commit(ProducerIdAndEpoch producer) {
+        return run(coordinator.end(ID, producer, true, true));
+    }
+
+    TransactionDescription describe() {
+        return get(coordinator.describe(ID));
+    }
+
+    @Override
+    public MarkerPort.@Nullable Leader leader(PartitionId partition) {
+        return leaders.get(partition);
+    }
+
+    @Override
+    public CompletableFuture<WriteMarkersResponse> send(int node, WriteMarkersRequest request) {
+        Sent sent = new Sent(node, request, new CompletableFuture<>());
+        markers.addAll(request.getMarkersList());
+        unanswered.add(sent);
+        return sent.response();
+    }
+
+    static final class Log implements CoordinatorLog {
+        record Pending(ByteBuffer batch, Appending appending) {}
+
+        final Deque<Pending> pending = new ArrayDeque<>();
+        private final List<ByteBuffer> batches = new ArrayList<>();
+        private long endOffset;
+
+        long store(ByteBuffer batch) {
+            long base = endOffset;
+            BatchHeader.assign(batch, 0, base, 1);
+            endOffset = BatchHeader.nextOffset(batch, 0);
+            batches.add(batch);
+            return base;
+        }
+
+        @Override
+        public int maxBatchBytes() {
+            return 1 << 20;
+        }
+
+        @Override
+        public long startOffset() {
+            return 0;
+        }
+
+        @Override
+        public long endOffset() {
+            return endOffset;
+        }
+
+        @Override
+        public AutoCloseable load(int epoch, Loading loading) {
+            deliver(0, loading);
+            return () -> {};
+        }
+
+        private void deliver(int index, Loading loading) {
+            loading.onBatches(batches.get(index).duplicate(), () -> deliver(index + 1, loading));
+        }
+
+        @Override
+        public void append(int epoch, ByteBuffer batch, Appending appending) {
+            pending.add(new Pending(batch, appending));
+        }
+    }
+}
