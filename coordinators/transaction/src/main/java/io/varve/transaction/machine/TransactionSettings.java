@@ -19,5 +19,5 @@ public record TransactionSettings(Duration maxTimeout, Duration idExpiry, Durati
     public static final int ID_LENGTH_MAX = 1024;
 
     public static final TransactionSettings DEFAULT =
-            new TransactionSettings(Duration.ofHours(1), Duration.ofDays(7), Duration.ofMinutes(10), 32_768);
+            new TransactionSettings(Duration.ofHours(1), Duration.ofDays(7), Duration.ofMinutes(10), 16_384);
 }
