@@ -15,19 +15,13 @@ import io.varve.proto.v1.EndCause;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ListTransactionsRequest;
 import io.varve.proto.v1.TransactionDescription;
-import io.varve.proto.v1.TransactionPartition;
 import io.varve.proto.v1.TransactionState;
 import io.varve.record.CoordinatorPosition;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -44,15 +38,13 @@ public final class TransactionMachine implements StateMachine {
     private static final int EXPIRED_PER_STEP = 1000;
     private static final String EXPIRY_TIMER = "expiry";
 
-    /** The markers of the decision at this offset. They stay until a later record of the id is committed, because that record may be rolled back. */
-    private record Delivery(long decisionOffset, TransactionPort.Markers markers) {}
-
     private final TransactionSettings settings;
     private final int epoch;
     private final Timers timers;
     private final TransactionPort port;
     private final UndoMap<String, IdState> ids = new UndoMap<>();
-    private final Map<String, Delivery> deliveries = new LinkedHashMap<>();
+    private final Deliveries deliveries = new Deliveries();
+    private final IdQueries queries = new IdQueries(ids, deliveries);
     private TopicsView topics = TopicsView.EMPTY;
     private long nextOffset;
     private int openCount;
@@ -247,7 +239,7 @@ public final class TransactionMachine implements StateMachine {
         if (state.isOngoing()) {
             return abort(id, state, EndCause.END_CAUSE_OPERATOR, Answer.of(Done.DONE));
         }
-        boolean isDecided = state.isPrepared() && !areMarkersWritten(id, state);
+        boolean isDecided = state.isPrepared() && !deliveries.areWritten(id, state);
         if (isDecided && state.state() == TransactionState.TRANSACTION_STATE_PREPARE_ABORT) {
             return write(id, state, state, Answer.of(Done.DONE));
         }
@@ -321,26 +313,11 @@ public final class TransactionMachine implements StateMachine {
                     setTimer(id, COMPLETE_DELAY_MILLIS);
                     port.unblocked(id);
                 });
-        deliveries.put(id, new Delivery(decision.offset(), markers));
-    }
-
-    /** Returns the markers of a Prepare state, or null while its record is not committed. */
-    private TransactionPort.@Nullable Markers markers(String id, IdState state) {
-        Delivery delivery = deliveries.get(id);
-        return delivery != null
-                        && delivery.decisionOffset()
-                                == Objects.requireNonNull(state.decision()).offset()
-                ? delivery.markers()
-                : null;
-    }
-
-    private boolean areMarkersWritten(String id, IdState state) {
-        TransactionPort.Markers markers = markers(id, state);
-        return markers != null && markers.pending().isEmpty();
+        deliveries.put(id, decision, markers);
     }
 
     private void requireMarkersWritten(String id, IdState state) {
-        if (state.isPrepared() && !areMarkersWritten(id, state)) {
+        if (state.isPrepared() && !deliveries.areWritten(id, state)) {
             throw new CoordinatorException(Refusals.markersPending(id));
         }
     }
@@ -354,7 +331,7 @@ public final class TransactionMachine implements StateMachine {
             if (state != null && state.isOngoing()) {
                 return abort(id, state, EndCause.END_CAUSE_TIMEOUT, Done.DONE);
             }
-            boolean isComplete = state != null && state.isPrepared() && areMarkersWritten(id, state);
+            boolean isComplete = state != null && state.isPrepared() && deliveries.areWritten(id, state);
             return isComplete
                     ? write(id, Objects.requireNonNull(state), state.completed(), Done.DONE)
                     : Step.of(List.of(), Done.DONE);
@@ -394,62 +371,12 @@ public final class TransactionMachine implements StateMachine {
 
     /** @throws CoordinatorException if the id is unknown */
     public TransactionDescription describe(String id) {
-        IdState stored = ids.committed(id);
-        if (stored == null) {
-            throw new CoordinatorException(Refusals.notFound(id));
-        }
-        TransactionDescription.Builder description = summary(id, effective(id, stored));
-        TransactionPort.Markers markers = stored.isPrepared() ? markers(id, stored) : null;
-        for (PartitionId partition : stored.current().partitions()) {
-            String problem = markers == null ? "" : markers.pending().get(partition);
-            if (problem != null && topics.topic(partition.topicId()) != null) {
-                description.addPartitions(TransactionPartition.newBuilder()
-                        .setTopic(topicName(partition))
-                        .setPartition(partition.partition())
-                        .setMarkerProblem(problem));
-            }
-        }
-        return description.build();
+        return queries.describe(id, topics);
     }
 
     /** Returns the first {@code limit} matching ids after the request's page token, which is an id, in ascending order and without partitions. */
     public List<TransactionDescription> list(ListTransactionsRequest request, int limit) {
-        Set<TransactionState> states = Set.copyOf(request.getStatesList());
-        Set<Long> producerIds = Set.copyOf(request.getProducerIdsList());
-        NavigableMap<String, IdState> page = new TreeMap<>();
-        ids.forEachCommitted((id, stored) -> {
-            IdState state = effective(id, stored);
-            if (id.compareTo(request.getPageToken()) > 0
-                    && (states.isEmpty() || states.contains(state.state()))
-                    && (producerIds.isEmpty()
-                            || producerIds.contains(state.producer().id()))) {
-                page.put(id, state);
-                if (page.size() > limit) {
-                    page.pollLastEntry();
-                }
-            }
-        });
-        return page.entrySet().stream()
-                .map(one -> summary(one.getKey(), one.getValue()).build())
-                .toList();
-    }
-
-    /** A transaction is complete when its markers are committed, although its Complete record is written later. */
-    private IdState effective(String id, IdState stored) {
-        return stored.isPrepared() && areMarkersWritten(id, stored) ? stored.completed() : stored;
-    }
-
-    private static TransactionDescription.Builder summary(String id, IdState state) {
-        Decision decision = state.decision();
-        return TransactionDescription.newBuilder()
-                .setTransactionalId(id)
-                .setState(state.state())
-                .setProducerId(state.producer().id())
-                .setProducerEpoch(state.producer().epoch())
-                .setTimeoutMs(state.timeoutMillis())
-                .setStartTimeMs(state.current().startMillis())
-                .setLastUpdateTimeMs(state.updatedMillis())
-                .setEndCause(decision == null ? EndCause.END_CAUSE_UNSPECIFIED : decision.cause());
+        return queries.list(request, limit);
     }
 
     private String topicName(PartitionId partition) {
@@ -511,9 +438,6 @@ public final class TransactionMachine implements StateMachine {
     @Override
     public void end() {
         countOpen(-openCount);
-        deliveries.forEach((id, delivery) -> {
-            delivery.markers().cancel();
-            port.unblocked(id);
-        });
+        deliveries.cancelAll().forEach(port::unblocked);
     }
 }
