@@ -21,6 +21,7 @@ import io.varve.cli.reassign.ReassignCommand;
 import io.varve.cli.records.ConsumeCommand;
 import io.varve.cli.records.ProduceCommand;
 import io.varve.cli.topic.TopicCommand;
+import io.varve.cli.transaction.TransactionCommand;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.ByteBuffer;
@@ -48,6 +49,7 @@ import picocli.CommandLine.ScopeType;
             TopicCommand.class,
             PartitionCommand.class,
             GroupCommand.class,
+            TransactionCommand.class,
             ConfigCommand.class,
             ClusterCommand.class,
             QuorumCommand.class,

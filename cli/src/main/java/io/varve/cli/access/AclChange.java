@@ -39,7 +39,7 @@ abstract class AclChange implements Callable<Integer> {
             arity = "0..1",
             paramLabel = "OPERATION",
             description = "The operation: " + AclCommand.OPERATIONS
-                    + ". May be omitted with --produce, --consume or --group.")
+                    + ". May be omitted with --produce, --consume, --group or --transactional-id.")
     private @Nullable String operation;
 
     @Parameters(index = "2", arity = "0..1", paramLabel = "RESOURCE", description = AclCommand.RESOURCE_HELP)
@@ -70,6 +70,13 @@ abstract class AclChange implements Callable<Integer> {
                     + " offsets. May be repeated.")
     private List<String> groups = new ArrayList<>();
 
+    @Option(
+            names = "--transactional-id",
+            paramLabel = "ID",
+            description =
+                    "Shorthand for write transactional-id:ID, the permission that a transactional producer needs. May be repeated.")
+    private List<String> transactionalIds = new ArrayList<>();
+
     @Option(names = "--literal", description = "Treat a final * as part of the resource name instead of as a wildcard.")
     private boolean isLiteral;
 
@@ -88,6 +95,7 @@ abstract class AclChange implements Callable<Integer> {
             footer = {
                 "  varve acl allow billing --produce orders",
                 "  varve acl allow billing --consume orders --group billing",
+                "  varve acl allow billing --produce invoices --transactional-id 'billing-*'",
                 "  # Allow all topics whose names begin with orders-, from one address.",
                 "  varve acl allow CN=billing read 'topic:orders-*' --from 10.0.0.7"
             })
@@ -118,7 +126,11 @@ abstract class AclChange implements Callable<Integer> {
                     "no resource is given for the operation " + operation + " of " + who,
                     "add topic:NAME, group:NAME or cluster");
         }
-        if (operation == null && produced.isEmpty() && consumed.isEmpty() && groups.isEmpty()) {
+        if (operation == null
+                && produced.isEmpty()
+                && consumed.isEmpty()
+                && groups.isEmpty()
+                && transactionalIds.isEmpty()) {
             throw CommandFailure.usage(
                     "no operation is given for " + who,
                     "for example: varve acl allow " + who + " --consume TOPIC --group GROUP");
@@ -145,6 +157,8 @@ abstract class AclChange implements Callable<Integer> {
         produced.forEach(topic -> acls.add(input.acl(allows, principal, "write", "topic:" + topic, host, isLiteral)));
         consumed.forEach(topic -> acls.add(input.acl(allows, principal, "read", "topic:" + topic, host, isLiteral)));
         groups.forEach(group -> acls.add(input.acl(allows, principal, "read", "group:" + group, host, isLiteral)));
+        transactionalIds.forEach(
+                id -> acls.add(input.acl(allows, principal, "write", "transactional-id:" + id, host, isLiteral)));
         return acls;
     }
 }

@@ -18,6 +18,7 @@ import io.varve.client.TopicDescription;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +39,7 @@ final class BenchConsume implements Callable<Integer> {
     private static final int RECORDS_PER_POLL = 5_000;
 
     private final Console console;
+    private final Map<TopicPartition, Long> ends = new LinkedHashMap<>();
 
     @Mixin
     private ConnectionOptions connection = new ConnectionOptions();
@@ -102,9 +104,12 @@ final class BenchConsume implements Callable<Integer> {
                         "topic " + topic + " has no records",
                         "fill it with varve bench produce --topic " + topic);
             }
-            List<TopicPartition> partitions = described.partitions().stream()
-                    .map(partition -> new TopicPartition(topic, partition.partition()))
-                    .toList();
+            described
+                    .partitions()
+                    .forEach(partition -> ends.put(
+                            new TopicPartition(topic, partition.partition()),
+                            partition.offsets().highWatermark()));
+            List<TopicPartition> partitions = List.copyOf(ends.keySet());
             BenchReport report = read(client, partitions, Math.min(records, there));
             console.print(output.json() ? report.asJson() + "\n" : report.asText());
             return ExitStatus.OK.code();
@@ -155,6 +160,10 @@ final class BenchConsume implements Callable<Integer> {
             }
             read += polled.count();
             progress.stepTo(read);
+            // Markers and compaction leave fewer records than offsets.
+            if (ends.entrySet().stream().allMatch(end -> consumer.position(end.getKey()) >= end.getValue())) {
+                break;
+            }
             lastNanos = polled.isEmpty() ? lastNanos : System.nanoTime();
             if (System.nanoTime() - lastNanos > connection.timeout(console).toNanos()) {
                 throw new CommandFailure(

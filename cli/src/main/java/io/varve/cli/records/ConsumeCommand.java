@@ -6,6 +6,7 @@ import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
+import io.varve.client.Isolation;
 import io.varve.client.VarveClient;
 import java.io.IOException;
 import java.time.Instant;
@@ -34,11 +35,14 @@ import picocli.CommandLine.Parameters;
             "  varve consume orders --from end -F -o jsonl",
             "  # Consume as a member of a consumer group.",
             "  varve consume orders -g billing -F",
+            "  # Leave out aborted and open transactions.",
+            "  varve consume orders --isolation read_committed",
             "  # Copy a topic exactly: nulls, headers, timestamps, partitions, binary data.",
             "  varve consume orders -o jsonl | varve produce copy -f jsonl",
             "",
             "Positions (--from, --to):",
             "  beginning, end          the log start offset, the high watermark",
+            "                          (with read_committed, the last stable offset)",
             "  42                      an offset",
             "  @2026-01-31T12:00:00Z   the first record at or after this time",
             "  @2026-01-31             the same for midnight UTC",
@@ -117,6 +121,15 @@ public final class ConsumeCommand implements Callable<Integer> {
     private @Nullable String group;
 
     @Option(
+            names = {"--isolation", "--isolation-level"},
+            paramLabel = "LEVEL",
+            converter = IsolationOption.class,
+            description =
+                    "With read_committed, skip the records of aborted transactions, and treat the first open transaction as the end of a"
+                            + " partition. With read_uncommitted, print all records (default: read_uncommitted).")
+    private Isolation isolation = Isolation.READ_UNCOMMITTED;
+
+    @Option(
             names = {"-f", "--format"},
             paramLabel = "FORMAT",
             description = "Print each record in this format; the fields are listed below (default: '%%v\\n').")
@@ -178,7 +191,8 @@ public final class ConsumeCommand implements Callable<Integer> {
                     partitions,
                     from == null ? new Position.Beginning() : Position.parse(from, now),
                     to == null ? new Position.End() : Position.parse(to, now),
-                    follow);
+                    follow,
+                    new LogBounds.View(isolation, format != null && format.contains("%|")));
             printer = printer();
         } catch (InvalidFormatException e) {
             // kcat's way to say it.
@@ -197,7 +211,8 @@ public final class ConsumeCommand implements Callable<Integer> {
                                         topics.stream().distinct().toList(),
                                         request.from().start(),
                                         follow,
-                                        limit == null ? Long.MAX_VALUE : limit))
+                                        limit == null ? Long.MAX_VALUE : limit,
+                                        request.view()))
                         .run(client);
                 return ExitStatus.OK.code();
             }

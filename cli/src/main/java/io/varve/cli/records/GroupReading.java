@@ -8,7 +8,6 @@ import io.varve.cli.Units;
 import io.varve.client.Consumer;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.ConsumerRecords;
-import io.varve.client.ListedOffset;
 import io.varve.client.OffsetAndMetadata;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
@@ -17,9 +16,13 @@ import io.varve.client.errors.UnknownMemberIdException;
 import io.varve.client.errors.WakeupException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -36,13 +39,14 @@ final class GroupReading {
      *
      * @param from where the group begins that has no position
      */
-    record Request(String group, List<String> topics, Start from, boolean follow, long limit) {}
+    record Request(String group, List<String> topics, Start from, boolean follow, long limit, LogBounds.View view) {}
 
     private final Console console;
     private final RecordPrinter printer;
     private final Request request;
     private final Map<TopicPartition, Long> ends = new HashMap<>();
     private final Map<TopicPartition, ReadRecord.Log> logs = new HashMap<>();
+    private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
     private final long startNanos = System.nanoTime();
     private long printed;
     private long printedBytes;
@@ -59,6 +63,7 @@ final class GroupReading {
         Consumer<byte[], byte[]> consumer = client.consumer()
                 .group(request.group())
                 .startFrom(request.from())
+                .isolation(request.view().isolation())
                 .maxPollRecords((int) Math.min(RECORDS_PER_POLL, request.limit()))
                 .build();
         Runnable stop = () -> {
@@ -91,25 +96,25 @@ final class GroupReading {
 
     /** Also finds mistyped topics, before anything moves. */
     private void plan(VarveClient client) {
-        Map<TopicPartition, Start> beginnings = new HashMap<>();
-        Map<TopicPartition, Start> latest = new HashMap<>();
+        List<TopicPartition> partitions = new ArrayList<>();
         for (String topic : request.topics()) {
             int count = TopicLookup.describe(client, topic).partitions().size();
             for (int partition = 0; partition < count; partition++) {
-                beginnings.put(TopicPartition.of(topic, partition), Start.EARLIEST);
-                latest.put(TopicPartition.of(topic, partition), Start.LATEST);
+                partitions.add(TopicPartition.of(topic, partition));
             }
         }
-        Map<TopicPartition, ListedOffset> starts =
-                client.admin().listOffsets(beginnings).join();
-        client.admin().listOffsets(latest).join().forEach((partition, end) -> {
-            ListedOffset start = starts.get(partition);
-            long from = start == null ? 0 : start.offset();
-            logs.put(partition, new ReadRecord.Log(from, end.offset()));
-            if (end.offset() > from) {
-                ends.put(partition, end.offset());
+        Set<String> notices = new LinkedHashSet<>();
+        LogBounds bounds = LogBounds.forReading(client.admin(), partitions, request.view(), notices);
+        for (TopicPartition partition : partitions) {
+            logs.put(partition, bounds.log(partition));
+            if (bounds.end(partition) > bounds.start(partition)) {
+                ends.put(partition, bounds.end(partition));
             }
-        });
+            if (!request.follow()) {
+                bounds.openTransaction(partition).ifPresent(notices::add);
+            }
+        }
+        notices.forEach(notice -> console.err().println("note: " + notice));
     }
 
     private void read(VarveClient client, Consumer<byte[], byte[]> consumer, AtomicBoolean interrupted) {
@@ -118,9 +123,13 @@ final class GroupReading {
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
                 if (!records.isEmpty()) {
                     commit(consumer, print(records));
-                } else if (!request.follow() && isThrough(client)) {
+                    continue;
+                }
+                Set<TopicPartition> unfinished = request.follow() ? Set.of() : unfinished(client);
+                if (!request.follow() && unfinished.isEmpty()) {
                     return;
                 }
+                commitSkipped(consumer, unfinished);
             }
         } catch (WakeupException e) {
             // Ctrl-C.
@@ -131,20 +140,44 @@ final class GroupReading {
     private void commit(Consumer<byte[], byte[]> consumer, Map<TopicPartition, OffsetAndMetadata> done) {
         try {
             consumer.commit(done);
+            committed.putAll(done);
         } catch (UnknownMemberIdException e) {
             console.err().println("note: some records may be printed again: " + e.getMessage());
         }
     }
 
-    /** What was there when the command started is done, by whichever member. A partition without a position began at its end. */
-    private boolean isThrough(VarveClient client) {
+    /** Returns the partitions in which the group, by whichever member, has not reached the planned end. With --from end, one without an offset has. */
+    private Set<TopicPartition> unfinished(VarveClient client) {
         Map<TopicPartition, OffsetAndMetadata> positions =
                 client.admin().groups().listOffsets(request.group()).join();
         boolean fromEnd = request.from().equals(Start.LATEST);
-        return ends.entrySet().stream().allMatch(end -> {
-            OffsetAndMetadata position = positions.get(end.getKey());
-            return position == null ? fromEnd : position.offset() >= end.getValue();
+        Set<TopicPartition> unfinished = new HashSet<>();
+        ends.forEach((partition, end) -> {
+            OffsetAndMetadata position = positions.get(partition);
+            if (position == null ? !fromEnd : position.offset() < end) {
+                unfinished.add(partition);
+            }
         });
+        return unfinished;
+    }
+
+    /**
+     * Commits the positions that have moved past markers and aborted records, which no printed record stands for. Without this, a group would never
+     * reach the end of a partition that ends with a marker. Everything that was polled must have been printed.
+     */
+    private void commitSkipped(Consumer<byte[], byte[]> consumer, Set<TopicPartition> unfinished) {
+        Map<TopicPartition, OffsetAndMetadata> moved = new HashMap<>();
+        for (TopicPartition partition : consumer.assignment()) {
+            OffsetAndMetadata last = committed.get(partition);
+            if (unfinished.contains(partition)
+                    ? consumer.position(partition) >= ends.getOrDefault(partition, 0L)
+                    : last != null && consumer.position(partition) > last.offset()) {
+                moved.put(partition, OffsetAndMetadata.of(consumer.position(partition)));
+            }
+        }
+        if (!moved.isEmpty()) {
+            commit(consumer, moved);
+        }
     }
 
     /** Returns where the group is after what was printed. */
@@ -157,7 +190,9 @@ final class GroupReading {
                         break;
                     }
                     printer.print(new ReadRecord(
-                            each, logs.getOrDefault(partition, new ReadRecord.Log(0, each.offset() + 1)), printed));
+                            each,
+                            logs.getOrDefault(partition, new ReadRecord.Log(0, each.offset() + 1, each.offset() + 1)),
+                            printed));
                     printed++;
                     printedBytes += Reading.length(each.key()) + Reading.length(each.value());
                     done.put(partition, OffsetAndMetadata.of(each.offset() + 1));

@@ -2,11 +2,14 @@
 package io.varve.cli.records;
 
 import io.varve.client.Admin;
+import io.varve.client.Isolation;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,31 +20,63 @@ public final class LogBounds {
     private final Admin admin;
     private final List<TopicPartition> partitions;
     private final Map<TopicPartition, Long> starts;
+    private final Map<TopicPartition, Long> stable;
     private final Map<TopicPartition, Long> watermarks;
+    private final Map<TopicPartition, Long> ends;
 
-    private LogBounds(Admin admin, List<TopicPartition> partitions, @Nullable Map<TopicPartition, Long> ends) {
+    /**
+     * How a command reads.
+     *
+     * @param printsStableOffset whether it needs the last stable offsets whatever its isolation
+     */
+    record View(Isolation isolation, boolean printsStableOffset) {}
+
+    private LogBounds(Admin admin, List<TopicPartition> partitions, @Nullable View view, Set<String> notices) {
         this.admin = admin;
         this.partitions = List.copyOf(partitions);
+        boolean isCommitted = view != null && view.isolation() == Isolation.READ_COMMITTED;
+        // The last stable offsets come first, so that they are not above the high watermarks.
+        Map<TopicPartition, Long> asked = isCommitted || (view != null && view.printsStableOffset())
+                ? ReadableEnds.of(admin, partitions, Isolation.READ_COMMITTED, notices::add)
+                : null;
+        watermarks = view == null
+                ? resolve(Start.LATEST)
+                : ReadableEnds.of(admin, partitions, Isolation.READ_UNCOMMITTED, notices::add);
+        stable = asked == null ? watermarks : asked;
+        ends = isCommitted ? stable : watermarks;
         starts = resolve(Start.EARLIEST);
-        watermarks = ends == null ? resolve(Start.LATEST) : ends;
     }
 
     public static LogBounds ask(Admin admin, List<TopicPartition> partitions) {
-        return new LogBounds(admin, partitions, null);
+        return new LogBounds(admin, partitions, null, Set.of());
     }
 
     /** Also works without a metadata quorum, see {@link ReadableEnds}. */
-    static LogBounds forReading(Admin admin, List<TopicPartition> partitions, List<String> notices) {
-        return new LogBounds(admin, partitions, ReadableEnds.of(admin, partitions, notices::add));
+    static LogBounds forReading(Admin admin, List<TopicPartition> partitions, View view, Set<String> notices) {
+        return new LogBounds(admin, partitions, view, notices);
     }
 
     public long start(TopicPartition partition) {
         return starts.getOrDefault(partition, 0L);
     }
 
-    /** The high watermark. */
+    /** Returns the high watermark, or the last stable offset for a command that reads committed. */
     public long end(TopicPartition partition) {
-        return watermarks.getOrDefault(partition, 0L);
+        return ends.getOrDefault(partition, 0L);
+    }
+
+    ReadRecord.Log log(TopicPartition partition) {
+        return new ReadRecord.Log(
+                start(partition), stable.getOrDefault(partition, 0L), watermarks.getOrDefault(partition, 0L));
+    }
+
+    /** Returns a notice if the end is below the high watermark. */
+    Optional<String> openTransaction(TopicPartition partition) {
+        return end(partition) >= log(partition).highWatermark()
+                ? Optional.empty()
+                : Optional.of("reading " + partition + " stops at offset " + end(partition)
+                        + ", where a transaction was open; see varve transaction list --partition " + partition.topic()
+                        + ":" + partition.partition());
     }
 
     /** The offset of a position in each partition, inside its bounds or not; without another question where that is known. */
@@ -50,7 +85,7 @@ public final class LogBounds {
             return starts;
         }
         if (position instanceof Position.End) {
-            return watermarks;
+            return ends;
         }
         if (position instanceof Position.Time time) {
             return resolve(Start.at(time.instant()));

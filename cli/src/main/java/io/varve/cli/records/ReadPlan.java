@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import io.varve.client.Isolation;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * What to read, in offsets: positions are resolved once, before the first record. Immutable.
@@ -14,34 +17,37 @@ import java.util.Map;
  * @param ranges of the partitions that have something to read, in the order asked for
  * @param notices what the user may not expect
  */
-record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean follow) {
+record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean follow, Isolation isolation) {
     /**
      * Invariant: begin &lt;= end, begin &lt; end unless following.
      *
      * @param begin the first offset to print
      * @param end the first offset not to print; {@link Long#MAX_VALUE} when following
+     * @param endSoFar the end when the plan was created, also when following
      * @param log the partition when it was planned
      */
-    record Range(long begin, long end, ReadRecord.Log log) {
-        /** Where it ended when it was planned, also when following. */
-        long endSoFar() {
-            return Math.min(end, log.highWatermark());
-        }
-    }
+    record Range(long begin, long end, long endSoFar, ReadRecord.Log log) {}
 
     /** What the command line asks for; no partitions means all. */
-    record Request(List<String> topics, List<Integer> partitions, Position from, Position to, boolean follow) {}
+    record Request(
+            List<String> topics,
+            List<Integer> partitions,
+            Position from,
+            Position to,
+            boolean follow,
+            LogBounds.View view) {}
 
     static ReadPlan make(VarveClient client, Request request) {
         List<TopicPartition> partitions = partitions(client, request);
-        List<String> notices = new ArrayList<>();
-        LogBounds bounds = LogBounds.forReading(client.admin(), partitions, notices);
+        Set<String> notices = new LinkedHashSet<>();
+        LogBounds bounds = LogBounds.forReading(client.admin(), partitions, request.view(), notices);
         Map<TopicPartition, Long> begins = bounds.offsets(request.from());
         Map<TopicPartition, Long> ends = bounds.offsets(request.to());
         Map<TopicPartition, Range> ranges = new LinkedHashMap<>();
         for (TopicPartition partition : partitions) {
             long start = bounds.start(partition);
-            long watermark = bounds.end(partition);
+            long watermark = bounds.log(partition).highWatermark();
+            long readableEnd = bounds.end(partition);
             long begin = begins.getOrDefault(partition, 0L);
             if (begin < start) {
                 notices.add(partition + " begins at offset " + start + ": the earlier records, from offset " + begin
@@ -51,12 +57,17 @@ record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean
             if (begin > watermark) {
                 notices.add(partition + " ends at offset " + watermark + ", before the requested offset " + begin);
             }
-            long end = request.follow() ? Long.MAX_VALUE : Math.min(ends.getOrDefault(partition, 0L), watermark);
+            long wantedEnd = ends.getOrDefault(partition, 0L);
+            if (!request.follow() && (request.to() instanceof Position.End || wantedEnd > readableEnd)) {
+                bounds.openTransaction(partition).ifPresent(notices::add);
+            }
+            long end = request.follow() ? Long.MAX_VALUE : Math.min(wantedEnd, readableEnd);
             if (begin < end) {
-                ranges.put(partition, new Range(begin, end, new ReadRecord.Log(start, watermark)));
+                ranges.put(partition, new Range(begin, end, Math.min(end, readableEnd), bounds.log(partition)));
             }
         }
-        return new ReadPlan(ranges, notices, request.follow());
+        return new ReadPlan(
+                ranges, List.copyOf(notices), request.follow(), request.view().isolation());
     }
 
     private static List<TopicPartition> partitions(VarveClient client, Request request) {

@@ -10,5 +10,6 @@ import io.varve.client.ConsumerRecord;
  * @param index counts the records printed, from 0
  */
 record ReadRecord(ConsumerRecord<byte[], byte[]> record, Log log, long index) {
-    record Log(long startOffset, long highWatermark) {}
+    /** @param lastStableOffset the high watermark if the command did not need the real one */
+    record Log(long startOffset, long lastStableOffset, long highWatermark) {}
 }

@@ -4,6 +4,7 @@ package io.varve.cli.records;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.client.Admin;
+import io.varve.client.Isolation;
 import io.varve.client.PartitionDescription;
 import io.varve.client.Start;
 import io.varve.client.TopicDescription;
@@ -31,10 +32,11 @@ final class ReadableEnds {
 
     private ReadableEnds() {}
 
-    static Map<TopicPartition, Long> of(Admin admin, List<TopicPartition> partitions, Consumer<String> notices) {
+    static Map<TopicPartition, Long> of(
+            Admin admin, List<TopicPartition> partitions, Isolation isolation, Consumer<String> notices) {
         Map<TopicPartition, Start> asked = new LinkedHashMap<>();
         partitions.forEach(partition -> asked.put(partition, Start.LATEST));
-        var latest = admin.listOffsets(asked);
+        var latest = admin.listOffsets(asked, isolation);
         Map<TopicPartition, PartitionDescription> readable = Map.of();
         if (!latest.handle((found, failure) -> true)
                 .completeOnTimeout(false, WAIT_SECONDS, TimeUnit.SECONDS)
@@ -47,8 +49,11 @@ final class ReadableEnds {
         if (stale && readable.size() == partitions.size() && (!latest.isDone() || latest.isCompletedExceptionally())) {
             notices.accept(
                     "a leader has no contact with the controller, so this command reads up to that leader's high watermark; a newer leader may have more records");
-            readable.forEach(
-                    (partition, seen) -> ends.put(partition, seen.offsets().highWatermark()));
+            readable.forEach((partition, seen) -> ends.put(
+                    partition,
+                    isolation == Isolation.READ_COMMITTED
+                            ? admin.transactions().listOpen(partition).join().lastStableOffset()
+                            : seen.offsets().highWatermark()));
             return ends;
         }
         if (stale && latest.handle((found, failure) -> failure != null).join()) {

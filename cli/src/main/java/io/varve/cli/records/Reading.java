@@ -57,6 +57,7 @@ final class Reading {
         AtomicBoolean interrupted = new AtomicBoolean();
         if (!open.isEmpty() && limit > 0) {
             try (Consumer<byte[], byte[]> consumer = client.consumer()
+                            .isolation(plan.isolation())
                             .maxPollRecords(RECORDS_PER_POLL)
                             .onOutOfRange(OutOfRange.FAIL)
                             .build();
@@ -96,8 +97,9 @@ final class Reading {
         WaitIndicator silence = silences.get();
         try {
             while (!interrupted.get() && printed < limit && !open.isEmpty()) {
+                long before = positions(consumer);
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
-                if (records.isEmpty()) {
+                if (records.isEmpty() && positions(consumer) == before) {
                     checkTimeout(consumer, silence);
                 } else {
                     silence.close();
@@ -111,6 +113,11 @@ final class Reading {
         } finally {
             silence.close();
         }
+    }
+
+    /** The sum grows also while the consumer skips markers and aborted records. */
+    private long positions(Consumer<byte[], byte[]> consumer) {
+        return open.keySet().stream().mapToLong(consumer::position).sum();
     }
 
     private void print(ConsumerRecords<byte[], byte[]> records) {

@@ -84,8 +84,8 @@ final class RecordFormat {
             case 'H' ->
                 number(field, from -> Integer.toString(from.record().headers().size()));
             case '[' -> number(field, from -> Long.toString(from.log().startOffset()));
-            // Without transactions the last stable offset is the high watermark.
-            case ']', '|' -> number(field, from -> Long.toString(from.log().highWatermark()));
+            case '|' -> number(field, from -> Long.toString(from.log().lastStableOffset()));
+            case ']' -> number(field, from -> Long.toString(from.log().highWatermark()));
             default ->
                 throw new InvalidFormatException(
                         "unknown field " + field.text()

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds where the last records of a partition begin. Offsets alone do not tell, because compaction leaves gaps: it reads
+ * Finds where the last records of a partition begin. Offsets alone do not tell, because compaction and transactions leave gaps: it reads
  * from so many offsets before the end, and from further back where that was too little. Confined to one thread.
  */
 final class TailSearch {
@@ -35,17 +35,19 @@ final class TailSearch {
     /** The same plan without what is before the last {@code wanted} records of each partition. */
     static ReadPlan narrow(VarveClient client, ReadPlan plan, int wanted, Duration patience) {
         Map<TopicPartition, ReadPlan.Range> ranges = new LinkedHashMap<>();
-        try (Consumer<byte[], byte[]> consumer =
-                client.consumer().onOutOfRange(OutOfRange.FAIL).build()) {
+        try (Consumer<byte[], byte[]> consumer = client.consumer()
+                .isolation(plan.isolation())
+                .onOutOfRange(OutOfRange.FAIL)
+                .build()) {
             TailSearch search = new TailSearch(consumer, wanted, patience);
             plan.ranges().forEach((partition, range) -> {
                 long begin = search.begin(partition, range);
                 if (begin < range.end()) {
-                    ranges.put(partition, new ReadPlan.Range(begin, range.end(), range.log()));
+                    ranges.put(partition, new ReadPlan.Range(begin, range.end(), range.endSoFar(), range.log()));
                 }
             });
         }
-        return new ReadPlan(ranges, plan.notices(), plan.follow());
+        return new ReadPlan(ranges, plan.notices(), plan.follow(), plan.isolation());
     }
 
     private long begin(TopicPartition partition, ReadPlan.Range range) {
@@ -69,8 +71,8 @@ final class TailSearch {
         Deque<Long> last = new ArrayDeque<>();
         consumer.assign(List.of(partition));
         consumer.seek(partition, from);
-        long lastRecordNanos = System.nanoTime();
-        while (consumer.position(partition) < end) {
+        long progressNanos = System.nanoTime();
+        for (long before = from; before < end; before = consumer.position(partition)) {
             ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
             for (ConsumerRecord<byte[], byte[]> each : records) {
                 if (each.offset() < end) {
@@ -80,9 +82,9 @@ final class TailSearch {
                     last.removeFirst();
                 }
             }
-            if (!records.isEmpty()) {
-                lastRecordNanos = System.nanoTime();
-            } else if (System.nanoTime() - lastRecordNanos > patience.toNanos()) {
+            if (consumer.position(partition) > before) {
+                progressNanos = System.nanoTime();
+            } else if (System.nanoTime() - progressNanos > patience.toNanos()) {
                 throw Reading.silence(partition, consumer.position(partition), end, patience);
             }
         }

@@ -67,7 +67,7 @@ class RecordCopyTest {
         RecordPrinter printer = OutputCheck.of(RecordPrinter.raw(new ByteArrayOutputStream()), "%v\\n");
         for (byte[] value : new byte[][] {null, {}, {'a', '\n', 'b'}, {'\n'}}) {
             ConsumerRecord<byte[], byte[]> each = new ConsumerRecord<>("t", 0, 0, 0, 1, null, value, List.of());
-            printer.print(new ReadRecord(each, new ReadRecord.Log(0, RECORDS), 0));
+            printer.print(new ReadRecord(each, new ReadRecord.Log(0, RECORDS, RECORDS), 0));
         }
 
         assertThat(printer.notice())
@@ -82,7 +82,7 @@ class RecordCopyTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         RecordPrinter printer = printing.to(out);
         for (ConsumerRecord<byte[], byte[]> each : originals) {
-            printer.print(new ReadRecord(each, new ReadRecord.Log(0, RECORDS), each.offset()));
+            printer.print(new ReadRecord(each, new ReadRecord.Log(0, RECORDS, RECORDS), each.offset()));
         }
         printer.end();
 

@@ -43,7 +43,7 @@ class RecordFormatTest {
 
     @Test
     void shouldWriteTheLastStableOffset() throws IOException {
-        assertThat(write("%|", RECORD)).isEqualTo("500000");
+        assertThat(write("%|", RECORD)).isEqualTo("499000");
     }
 
     @Test
@@ -91,7 +91,7 @@ class RecordFormatTest {
         List<Header> headers = List.of(Header.of("source", "cli"), Header.of("raw", "x"));
         return new ReadRecord(
                 new ConsumerRecord<>("orders", 1, 401_110, 1_795_166_045_113L, 7, key, value, headers),
-                new ReadRecord.Log(100, 500_000),
+                new ReadRecord.Log(100, 499_000, 500_000),
                 5);
     }
 
