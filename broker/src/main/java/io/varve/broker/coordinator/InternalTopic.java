@@ -62,9 +62,9 @@ public final class InternalTopic {
         return image.get().topic(topic.name()).map(TopicImage::id);
     }
 
-    /** Returns the cluster's feature level. */
-    public int featureLevel() {
-        return image.get().featureLevel();
+    /** Returns the newest metadata that this node has. */
+    public MetadataImage image() {
+        return image.get();
     }
 
     /** Returns the id of the node that leads this shard, or 0 if there is none. */

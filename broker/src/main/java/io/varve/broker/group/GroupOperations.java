@@ -8,9 +8,9 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.security.Caller;
+import io.varve.broker.transaction.TransactionAccess;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.TransactionalProducer;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.proto.internal.v1.ForwardGroupCallResponse;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
@@ -21,7 +21,6 @@ import io.varve.proto.v1.DeleteOffsetsResponse;
 import io.varve.proto.v1.DescribeGroupsRequest;
 import io.varve.proto.v1.DescribeGroupsResponse;
 import io.varve.proto.v1.Error;
-import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.FetchOffsetsRequest;
 import io.varve.proto.v1.FetchOffsetsResponse;
 import io.varve.proto.v1.GroupListing;
@@ -93,29 +92,12 @@ public final class GroupOperations {
     public CompletableFuture<CommitOffsetsResponse> commitOffsets(Caller caller, CommitOffsetsRequest request) {
         caller.authorize(request);
         if (!request.getTransactionalId().isEmpty()) {
-            checkTransaction(caller, request.getTransactionalId());
-            if (request.getProducerId() < 0
-                    || request.getProducerEpoch() < 0
-                    || request.getProducerEpoch() > Short.MAX_VALUE) {
-                throw new BrokerException(
-                        ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                        "producer id " + request.getProducerId() + " and epoch " + request.getProducerEpoch()
-                                + " are not valid; use those that InitTransactions or EndTransaction returned");
-            }
+            // T23, T24: the coordinator of an earlier release would ignore the transaction and commit the offsets at
+            // once.
+            TransactionAccess.requireWrite(caller, local.topic.image(), request.getTransactionalId());
+            TransactionAccess.producer(request.getProducerId(), request.getProducerEpoch());
         }
         return router.commit(caller, request);
-    }
-
-    private void checkTransaction(Caller caller, String transactionalId) {
-        caller.require(Operation.OPERATION_WRITE, Resource.RESOURCE_TRANSACTIONAL_ID, transactionalId); // T23
-        // T24: the coordinator of an earlier release would ignore the transaction and commit the offsets at once.
-        int level = local.topic.featureLevel();
-        if (level < FeatureRange.TRANSACTIONS) {
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
-                    "transactions need feature level " + FeatureRange.TRANSACTIONS + ", and the cluster has level "
-                            + level + "; upgrade all nodes, and then run varve cluster upgrade");
-        }
     }
 
     public CompletableFuture<FetchOffsetsResponse> fetchOffsets(Caller caller, FetchOffsetsRequest request) {
@@ -209,7 +191,7 @@ public final class GroupOperations {
      */
     public TransactionalProducer forTransaction(
             Caller caller, String group, String transactionalId, long producerId, short producerEpoch, boolean adds) {
-        checkTransaction(caller, transactionalId);
+        TransactionAccess.requireWrite(caller, local.topic.image(), transactionalId); // T23
         return local.producer(group, transactionalId, producerId, producerEpoch, adds);
     }
 

@@ -38,7 +38,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** Runs requests for the groups that this node coordinates. It checks no ACLs. Futures fail with a {@link BrokerException}. <i>Thread-safe.</i> */
 public final class LocalGroups {
@@ -48,14 +47,9 @@ public final class LocalGroups {
 
     final GroupCoordinator coordinator;
     final InternalTopic topic;
+    private final WriteAdmissions admissions;
 
-    private final @Nullable WriteAdmissions admissions;
-
-    public LocalGroups(GroupCoordinator coordinator, InternalTopic topic) {
-        this(coordinator, topic, null);
-    }
-
-    public LocalGroups(GroupCoordinator coordinator, InternalTopic topic, @Nullable WriteAdmissions admissions) {
+    public LocalGroups(GroupCoordinator coordinator, InternalTopic topic, WriteAdmissions admissions) {
         this.admissions = admissions;
         this.coordinator = coordinator;
         this.topic = topic;
@@ -114,7 +108,7 @@ public final class LocalGroups {
         return new TransactionalProducer(
                 producerId,
                 producerEpoch,
-                () -> Objects.requireNonNull(admissions)
+                () -> admissions
                         .ask(WriteAdmissions.request(
                                 transactionalId,
                                 producerId,

@@ -43,7 +43,7 @@ public final class TransactionAccess {
     }
 
     /** Converts the producer of a native request, whose epoch is wider than a batch's. */
-    static ProducerIdAndEpoch producer(long id, int epoch) {
+    public static ProducerIdAndEpoch producer(long id, int epoch) {
         if (id < 0 || epoch < 0 || epoch > Short.MAX_VALUE) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,

@@ -65,6 +65,19 @@ class GroupOperationsTest {
     }
 
     @Test
+    void shouldRequireWriteOnTheTransactionalIdOfACommit() {
+        node.security.enforce().allow("app", Operation.OPERATION_READ, Resource.RESOURCE_GROUP, here);
+        var request = commit(here).toBuilder()
+                .clearOffsets()
+                .setTransactionalId("billing-7")
+                .build();
+
+        assertThatThrownBy(() -> groups.commitOffsets(app, request))
+                .hasMessageContaining("may not write")
+                .hasMessageEndingWith("billing-7");
+    }
+
+    @Test
     void shouldHideTheOffsetsOfTopicsThatTheCallerMayNotDescribe() {
         groups.commitOffsets(app, commit(here)).join();
         node.security

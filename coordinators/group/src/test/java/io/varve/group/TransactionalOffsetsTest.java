@@ -92,12 +92,25 @@ class TransactionalOffsetsTest {
 
     @Test
     void shouldAskAgainIfAMarkerOvertookTheAnswer() {
-        var commit = commit(PRODUCER, 0, 10);
-        end(PRODUCER, 0, false);
-        admit(1, 5);
+        open(PRODUCER, 0, 10);
+        marker(PRODUCER, 0, true, 1, 5);
+        var commit = commit(PRODUCER, 0, 20);
+        marker(PRODUCER, 0, false, 1, 7);
+        marker(PRODUCER, 0, true, 1, 5); // a delayed repetition
+        admit(1, 7);
 
         assertThat(commit).isNotDone();
         assertThat(questions).hasSize(1);
+    }
+
+    @Test
+    void shouldAskOnlyOnceIfThatMarkerEndsThePreviousTransaction() {
+        open(PRODUCER, 0, 10);
+        var next = commit(PRODUCER, 1, 20);
+        end(PRODUCER, 1, true);
+        admit(1, 7);
+
+        assertThat(next).isCompleted();
     }
 
     @Test

@@ -116,7 +116,7 @@ public final class KafkaGroups implements StateMachine {
 
     @Override
     public void loadMarker(long offset, TransactionMarker marker) {
-        replay(offset, marker);
+        replay(offset, marker, OffsetProducers.EARLIEST);
         producers.forgetBefore(offset + 1);
     }
 
@@ -142,18 +142,18 @@ public final class KafkaGroups implements StateMachine {
     @Override
     public void replay(long offset, Entry entry) {
         if (entry instanceof MarkerEntry end) {
-            replay(offset, end.marker());
+            replay(offset, end.marker(), end.position());
         } else {
             replay(offset, entry.producerId(), entry.producerEpoch(), ((KafkaEntry) entry).record);
         }
     }
 
-    private void replay(long offset, TransactionMarker marker) {
+    private void replay(long offset, TransactionMarker marker, CoordinatorPosition position) {
         groups.replayEndTransactionMarker(
                 marker.producerId(),
                 marker.producerEpoch(),
                 marker.commit() ? TransactionResult.COMMIT : TransactionResult.ABORT);
-        producers.replayMarker(offset, marker);
+        producers.replayMarker(offset, marker, position);
     }
 
     private void replay(long offset, long producerId, short producerEpoch, CoordinatorRecord record) {

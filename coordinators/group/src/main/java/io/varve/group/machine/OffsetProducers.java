@@ -21,6 +21,12 @@ public final class OffsetProducers {
     /** Beyond this number, the producer whose last transaction ended longest ago is forgotten. An open transaction is never forgotten. */
     static final int PRODUCERS_MAX = 4096;
 
+    /** Stands for the position of anything that was loaded from the log. */
+    static final CoordinatorPosition EARLIEST = new CoordinatorPosition(-1, -1);
+
+    /** Stands for the position of an operator's marker or a forgotten one, which may have ended any transaction. */
+    private static final CoordinatorPosition LATEST = new CoordinatorPosition(Integer.MAX_VALUE, Long.MAX_VALUE);
+
     /** The moment at which the shard asked a transaction coordinator. */
     public static final class Question {
         private final OffsetProducers asker;
@@ -35,8 +41,10 @@ public final class OffsetProducers {
     /**
      * @param coordinatorEpoch of the last marker
      * @param markerNumber the value of {@link #markers} after the last marker
+     * @param decided the highest position of the markers since the producer last opened a transaction
      */
-    private record Producer(short epoch, boolean isOpen, int coordinatorEpoch, long markerNumber) {}
+    private record Producer(
+            short epoch, boolean isOpen, int coordinatorEpoch, long markerNumber, CoordinatorPosition decided) {}
 
     private final String name;
     private final UndoMap<Long, Producer> producers = new UndoMap<>();
@@ -74,9 +82,9 @@ public final class OffsetProducers {
      */
     public boolean admit(long producerId, short epoch, Question question, CoordinatorPosition position) {
         Producer known = producer(producerId);
-        if (question.asker != this
-                || known.markerNumber > question.markers
-                || position.epoch() < known.coordinatorEpoch) {
+        // A marker from before the admission ends an earlier transaction, as is usual for a producer without pauses.
+        boolean isOvertaken = known.markerNumber > question.markers && !known.decided.isBefore(position);
+        if (question.asker != this || isOvertaken || position.epoch() < known.coordinatorEpoch) {
             return false;
         }
         requireEpoch(producerId, epoch, known);
@@ -103,7 +111,7 @@ public final class OffsetProducers {
                     ErrorReason.ERROR_REASON_TRANSACTION_COORDINATOR_FENCED,
                     name + ": the marker of producer " + producerId + " belongs to an earlier transaction");
         }
-        return append(marker);
+        return append(marker, position);
     }
 
     /** Returns the step that aborts an open transaction for an operator. */
@@ -117,12 +125,12 @@ public final class OffsetProducers {
         if (epoch != known.epoch) {
             throw wrongEpoch(producerId, epoch, known);
         }
-        return append(new TransactionMarker(producerId, epoch, false, known.coordinatorEpoch));
+        return append(new TransactionMarker(producerId, epoch, false, known.coordinatorEpoch), LATEST);
     }
 
-    private Step<Done> append(TransactionMarker marker) {
+    private Step<Done> append(TransactionMarker marker, CoordinatorPosition position) {
         CoordinatorPosition ended = admitted.get(marker.producerId());
-        return new Step<>(List.of(new MarkerEntry(marker)), Done.DONE, true, true, committed -> {
+        return new Step<>(List.of(new MarkerEntry(marker, position)), Done.DONE, true, true, committed -> {
             if (committed && !producer(marker.producerId()).isOpen) {
                 admitted.remove(marker.producerId(), ended); // The next transaction may have been admitted since.
             }
@@ -150,23 +158,30 @@ public final class OffsetProducers {
 
     private Producer producer(long producerId) {
         Producer known = producers.get(producerId);
-        return known != null ? known : new Producer(BatchHeader.NO_PRODUCER_EPOCH, false, -1, forgottenMarkerNumber);
+        return known != null
+                ? known
+                : new Producer(BatchHeader.NO_PRODUCER_EPOCH, false, -1, forgottenMarkerNumber, LATEST);
     }
 
     void replayRecord(long offset, long producerId, short epoch) {
         recordsEndOffset = Math.max(recordsEndOffset, offset + 1);
         if (!isOpen(producerId, epoch)) {
             Producer known = producer(producerId);
-            producers.write(offset, producerId, new Producer(epoch, true, known.coordinatorEpoch, known.markerNumber));
+            producers.write(
+                    offset,
+                    producerId,
+                    new Producer(epoch, true, known.coordinatorEpoch, known.markerNumber, EARLIEST));
         }
     }
 
-    void replayMarker(long offset, TransactionMarker marker) {
+    void replayMarker(long offset, TransactionMarker marker, CoordinatorPosition position) {
+        CoordinatorPosition before = producer(marker.producerId()).decided;
+        CoordinatorPosition decided = before.isBefore(position) ? position : before;
         recordsEndOffset = Math.max(recordsEndOffset, offset + 1);
         producers.write(
                 offset,
                 marker.producerId(),
-                new Producer(marker.producerEpoch(), false, marker.coordinatorEpoch(), ++markers));
+                new Producer(marker.producerEpoch(), false, marker.coordinatorEpoch(), ++markers, decided));
         if (producers.newest().size() > PRODUCERS_MAX) {
             forgetOldest(offset);
         }
@@ -187,7 +202,7 @@ public final class OffsetProducers {
         admitted.keySet().removeIf(producerId -> !producer(producerId).isOpen);
         producers.newest().forEach((producerId, known) -> {
             if (known.isOpen) {
-                admitted.putIfAbsent(producerId, new CoordinatorPosition(-1, -1));
+                admitted.putIfAbsent(producerId, EARLIEST);
             }
         });
     }

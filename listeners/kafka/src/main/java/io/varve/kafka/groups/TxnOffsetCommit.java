@@ -66,8 +66,8 @@ public record TxnOffsetCommit(Broker broker) implements Handler<TxnOffsetCommitR
     /** A producer gives up at an error that its version does not expect. */
     static Errors forVersion(Errors error, short version) {
         return switch (error) {
-            case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
-            case TRANSACTION_ABORTABLE -> version >= KNOWS_ABORTABLE ? error : Errors.INVALID_PRODUCER_EPOCH;
+            // After a timeout, Kafka Streams recovers only from INVALID_PRODUCER_EPOCH.
+            case PRODUCER_FENCED, TRANSACTION_ABORTABLE -> Errors.INVALID_PRODUCER_EPOCH;
             case INVALID_TXN_STATE -> version >= KNOWS_ABORTABLE ? Errors.TRANSACTION_ABORTABLE : error;
             case CONCURRENT_TRANSACTIONS, THROTTLING_QUOTA_EXCEEDED, COORDINATOR_LOAD_IN_PROGRESS ->
                 version >= RETRIES_LOADING ? Errors.COORDINATOR_LOAD_IN_PROGRESS : Errors.COORDINATOR_NOT_AVAILABLE;
