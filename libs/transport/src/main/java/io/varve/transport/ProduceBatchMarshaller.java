@@ -113,6 +113,9 @@ final class ProduceBatchMarshaller implements MethodDescriptor.Marshaller<Produc
 
         private static UUID readId(FieldReader in) throws IOException {
             int length = in.readLength();
+            if (length == 0) { // Protobuf treats an empty field as an absent one.
+                return NO_ID;
+            }
             if (length != Uuids.SIZE_BYTES) {
                 throw new InvalidProtocolBufferException(
                         "a topic id has " + length + " bytes, but it must have " + Uuids.SIZE_BYTES);
