@@ -4,8 +4,13 @@ package io.varve.testkit;
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
+import io.varve.client.TopicPartition;
 import io.varve.client.VarveException;
+import io.varve.client.errors.OffsetMismatchException;
+import io.varve.client.errors.OffsetOutOfRangeException;
+import io.varve.client.errors.ProducerFencedException;
 import io.varve.client.errors.TimeoutException;
+import io.varve.client.errors.TransactionAbortableException;
 import io.varve.client.errors.UnknownTopicOrPartitionException;
 import java.util.Map;
 
@@ -30,6 +35,33 @@ public final class MockErrors {
     public static VarveException unknown(String topicOrPartition) {
         return new UnknownTopicOrPartitionException(
                 refusal(ErrorCode.NOT_FOUND, "UNKNOWN_TOPIC_OR_PARTITION", "there is no " + topicOrPartition));
+    }
+
+    /** Returns the exception of a transaction that was aborted, for example by its timeout. */
+    public static VarveException transactionAborted() {
+        return new TransactionAbortableException(
+                refusal(ErrorCode.ABORTED, "TRANSACTION_ABORTABLE", "the transaction was aborted"));
+    }
+
+    static VarveException fenced() {
+        return new ProducerFencedException(refusal(
+                ErrorCode.FAILED_PRECONDITION,
+                "PRODUCER_FENCED",
+                "another producer has taken over the transactional id"));
+    }
+
+    static VarveException unexpectedEnd(TopicPartition partition, long expected, long actual) {
+        boolean grown = actual > expected;
+        ErrorDetails details = new ErrorDetails(
+                grown ? ErrorCode.ABORTED : ErrorCode.OUT_OF_RANGE,
+                grown ? "OFFSET_MISMATCH" : "OFFSET_OUT_OF_RANGE",
+                "partition " + partition + " ends at offset " + actual + ", not at the expected offset " + expected,
+                "",
+                false,
+                Outcome.NOT_APPLIED,
+                Map.of("expected", Long.toString(expected), "actual", Long.toString(actual)),
+                null);
+        return grown ? new OffsetMismatchException(details) : new OffsetOutOfRangeException(details);
     }
 
     static ErrorDetails refusal(ErrorCode code, String reason, String message) {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.testkit;
 
+import io.varve.client.ConditionalAppend;
 import io.varve.client.ErrorCode;
+import io.varve.client.OffsetAndMetadata;
 import io.varve.client.PartitionInfo;
 import io.varve.client.Producer;
 import io.varve.client.ProducerMetrics;
@@ -10,13 +12,16 @@ import io.varve.client.RecordMetadata;
 import io.varve.client.SendCallback;
 import io.varve.client.Serde;
 import io.varve.client.TopicPartition;
+import io.varve.client.Transaction;
 import io.varve.client.VarveException;
+import io.varve.client.errors.InvalidRequestException;
 import io.varve.client.errors.SerializationException;
 import io.varve.record.Murmur2;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,6 +49,14 @@ public final class MockProducer<K, V> implements Producer<K, V> {
     private final List<ProducerRecord<K, V>> stored = new ArrayList<>();
     private final Queue<Send<K, V>> waiting = new ArrayDeque<>();
     private final Queue<VarveException> failures = new ArrayDeque<>();
+    private final List<ProducerRecord<K, V>> uncommitted = new ArrayList<>();
+    private final Set<TopicPartition> inTransaction = new HashSet<>();
+    private final Map<String, Map<TopicPartition, OffsetAndMetadata>> committedOffsets = new HashMap<>();
+    private final Queue<VarveException> commitFailures = new ArrayDeque<>();
+    private @Nullable MockTransaction<K, V> transaction;
+    private boolean transactional;
+    private boolean fenced;
+    private long sent;
     private long failed;
     private long bytes;
     private boolean holds;
@@ -80,7 +93,37 @@ public final class MockProducer<K, V> implements Producer<K, V> {
         return this;
     }
 
-    /** Returns the records that were sent successfully, in the order in which they completed. */
+    /** Makes the producer transactional, so that it sends only through {@link #begin}. */
+    public synchronized MockProducer<K, V> transactional() {
+        transactional = true;
+        return this;
+    }
+
+    /**
+     * Makes the next commit throw the exception. Only a commit may follow if its outcome is indeterminate, and only an
+     * abort otherwise.
+     */
+    public synchronized void failNextCommit(VarveException error) {
+        commitFailures.add(error);
+    }
+
+    /** Acts as if another producer had started with the same transactional id. */
+    public synchronized void fence() {
+        fenced = true;
+        if (transaction != null) {
+            transaction.failed(MockErrors.fenced());
+        }
+    }
+
+    /** Returns the offsets that committed transactions have stored for a group. */
+    public synchronized Map<TopicPartition, OffsetAndMetadata> committedOffsets(String group) {
+        return Map.copyOf(committedOffsets.getOrDefault(group, Map.of()));
+    }
+
+    /**
+     * Returns the records that were sent successfully, in the order in which they completed. The records of a
+     * transaction appear when it commits.
+     */
     public synchronized List<ProducerRecord<K, V>> history() {
         return List.copyOf(stored);
     }
@@ -109,7 +152,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
                 failures.add(error);
                 return;
             }
-            failed++;
+            failed(error);
         }
         next.outcome().completeExceptionally(error);
     }
@@ -121,9 +164,118 @@ public final class MockProducer<K, V> implements Producer<K, V> {
 
     @Override
     public synchronized CompletableFuture<RecordMetadata> send(ProducerRecord<K, V> record) {
+        if (transactional) {
+            throw new IllegalStateException(
+                    "the producer sends only in transactions: call begin(), and send through the Transaction");
+        }
+        return accept(record);
+    }
+
+    @Override
+    public synchronized Transaction<K, V> begin() {
+        requireOpen();
+        if (!transactional) {
+            throw new IllegalStateException(
+                    "begin requires a transactional producer: call transactional() on the mock");
+        }
+        if (fenced) {
+            throw MockErrors.fenced();
+        }
+        if (transaction != null) {
+            transaction.finishForNext();
+        }
+        transaction = new MockTransaction<>(this);
+        return transaction;
+    }
+
+    /** Appends at once, after all pending sends, even if sends are held. */
+    @Override
+    public synchronized CompletableFuture<RecordMetadata> sendIf(ConditionalAppend<K, V> append) {
+        requireOpen();
+        if (transactional) {
+            throw new IllegalStateException("a conditional append requires a producer without transactions");
+        }
+        completeAll();
+        try {
+            List<Send<K, V>> sends = placed(append);
+            if (!failures.isEmpty()) {
+                throw failures.remove();
+            }
+            TopicPartition partition = TopicPartition.of(
+                    append.records().get(0).topic(), sends.get(0).partition());
+            long end = endOffsets.getOrDefault(partition, 0L);
+            if (end != append.expectedOffset()) {
+                throw MockErrors.unexpectedEnd(partition, append.expectedOffset(), end);
+            }
+            sends.forEach(send -> send.outcome().complete(store(send)));
+            return sends.get(sends.size() - 1).outcome();
+        } catch (VarveException e) {
+            failed += append.records().size();
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    @Override
+    public RecordMetadata sendIfSync(ConditionalAppend<K, V> append) {
+        forbidInCallback("sendIfSync");
+        return join(sendIf(append));
+    }
+
+    private List<Send<K, V>> placed(ConditionalAppend<K, V> append) {
+        List<Integer> chosen = append.records().stream()
+                .filter(record -> record.partition() != null
+                        || record.key() != null
+                        || partitions.getOrDefault(record.topic(), 1) == 1)
+                .map(record -> placed(record).partition())
+                .distinct()
+                .toList();
+        if (chosen.size() != 1) {
+            throw new InvalidRequestException(MockErrors.refusal(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "INVALID_REQUEST",
+                    "a conditional append writes to one partition, but its records lead to partitions " + chosen));
+        }
+        return append.records().stream()
+                .map(record -> new Send<>(record, chosen.get(0), placed(record).bytes(), new CompletableFuture<>()))
+                .toList();
+    }
+
+    synchronized @Nullable VarveException commitFailure() {
+        return fenced ? MockErrors.fenced() : commitFailures.poll();
+    }
+
+    /** Ends the transaction. As on a node, a marker takes one offset in each of its partitions. */
+    synchronized void ended(boolean committed, Map<String, Map<TopicPartition, OffsetAndMetadata>> offsets) {
+        if (committed) {
+            stored.addAll(uncommitted);
+            offsets.forEach((group, more) -> committedOffsets
+                    .computeIfAbsent(group, id -> new HashMap<>())
+                    .putAll(more));
+        }
+        inTransaction.forEach(partition -> endOffsets.merge(partition, 1L, Long::sum));
+        inTransaction.clear();
+        uncommitted.clear();
+        transaction = null;
+        while (!waiting.isEmpty()) {
+            failNext(MockErrors.transactionAborted());
+        }
+    }
+
+    private void failed(VarveException error) {
+        failed++;
+        if (transaction != null) {
+            transaction.failed(error);
+        }
+    }
+
+    private void requireOpen() {
         if (closed) {
             throw new IllegalStateException("the producer is closed");
         }
+    }
+
+    synchronized CompletableFuture<RecordMetadata> accept(ProducerRecord<K, V> record) {
+        requireOpen();
         try {
             Send<K, V> send = placed(record);
             if (!failures.isEmpty()) {
@@ -136,7 +288,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
             }
             return send.outcome();
         } catch (VarveException e) {
-            failed++;
+            failed(e);
             return CompletableFuture.failedFuture(e);
         }
     }
@@ -193,7 +345,13 @@ public final class MockProducer<K, V> implements Producer<K, V> {
 
     private RecordMetadata store(Send<K, V> send) {
         ProducerRecord<K, V> record = send.record();
-        stored.add(record);
+        sent++;
+        if (transactional) {
+            uncommitted.add(record);
+            inTransaction.add(TopicPartition.of(record.topic(), send.partition()));
+        } else {
+            stored.add(record);
+        }
         bytes += send.bytes();
         long end = endOffsets.merge(TopicPartition.of(record.topic(), send.partition()), 1L, Long::sum);
         return new RecordMetadata(
@@ -208,6 +366,10 @@ public final class MockProducer<K, V> implements Producer<K, V> {
         forbidInCallback("sendSync");
         CompletableFuture<RecordMetadata> outcome = send(record);
         flush();
+        return join(outcome);
+    }
+
+    private static RecordMetadata join(CompletableFuture<RecordMetadata> outcome) {
         try {
             return outcome.join();
         } catch (CompletionException e) {
@@ -243,9 +405,9 @@ public final class MockProducer<K, V> implements Producer<K, V> {
     @Override
     public synchronized ProducerMetrics metrics() {
         return new ProducerMetrics(
-                stored.size(),
+                sent,
                 failed,
-                stored.size(),
+                sent,
                 0,
                 bytes,
                 waiting.stream().mapToLong(Send::bytes).sum());
@@ -255,6 +417,9 @@ public final class MockProducer<K, V> implements Producer<K, V> {
     public void close() {
         synchronized (this) {
             closed = true;
+            if (transaction != null) {
+                transaction.close();
+            }
         }
         completeAll();
     }

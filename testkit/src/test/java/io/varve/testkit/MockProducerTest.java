@@ -5,12 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.varve.client.OffsetAndMetadata;
+import io.varve.client.Outcome;
 import io.varve.client.ProducerRecord;
 import io.varve.client.Serde;
+import io.varve.client.TopicPartition;
 import io.varve.client.VarveException;
+import io.varve.client.errors.OffsetMismatchException;
+import io.varve.client.errors.ProducerFencedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class MockProducerTest {
@@ -57,5 +63,50 @@ class MockProducerTest {
 
         assertThat(thrown).singleElement().isInstanceOf(IllegalStateException.class);
         assertThat(held).isCompletedExceptionally();
+    }
+
+    @Test
+    void shouldKeepOnlyTheRecordsAndOffsetsOfCommittedTransactions() {
+        var offsets = Map.of(TopicPartition.of("in", 0), OffsetAndMetadata.of(5));
+        var group = new MockConsumer<String, String>().groupMetadata();
+        producer.transactional().failNext(MockErrors.timeout());
+        try (var failed = producer.begin()) {
+            failed.send(ProducerRecord.of("t", "lost"));
+            failed.commitOffsets(offsets, group);
+            assertThatThrownBy(failed::commit)
+                    .isInstanceOfSatisfying(
+                            VarveException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED));
+        }
+        assertThat(producer.committedOffsets("mock")).isEmpty();
+
+        var retried = producer.begin();
+        retried.send(ProducerRecord.of("t", "kept"));
+        retried.commitOffsets(offsets, group);
+        producer.failNextCommit(MockErrors.timeout());
+        assertThatThrownBy(retried::commit).isInstanceOf(VarveException.class);
+        assertThatThrownBy(retried::abort).isInstanceOf(IllegalStateException.class);
+        retried.commit();
+
+        var fenced = producer.begin();
+        assertThat(fenced.send(ProducerRecord.of("t", "behind the marker"))
+                        .join()
+                        .offset())
+                .isEqualTo(2);
+        producer.fence();
+        assertThatThrownBy(fenced::commit).isInstanceOf(ProducerFencedException.class);
+        assertThat(producer.history()).extracting(ProducerRecord::value).containsExactly("kept");
+        assertThat(producer.committedOffsets("mock")).isEqualTo(offsets);
+    }
+
+    @Test
+    void shouldAppendOnlyAtTheExpectedOffset() {
+        var record = ProducerRecord.of("t", "k", "v");
+        assertThat(producer.sendIfSync(record.expectOffset(0).and(record)).offset())
+                .isEqualTo(1);
+        assertThatThrownBy(() -> producer.sendIfSync(record.expectOffset(1)))
+                .isInstanceOfSatisfying(
+                        OffsetMismatchException.class,
+                        e -> assertThat(e.endOffset()).isEqualTo(2));
+        assertThat(producer.history()).hasSize(2);
     }
 }

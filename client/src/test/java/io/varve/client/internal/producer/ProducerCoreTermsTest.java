@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.client.internal.producer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.client.ErrorCode;
+import io.varve.client.ErrorDetails;
+import io.varve.client.Outcome;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** Batches in transactions, and batches with a condition. */
+class ProducerCoreTermsTest {
+    private static final long SECOND = 1_000_000_000;
+    private static final long NEVER = Long.MAX_VALUE;
+    private static final CoreSettings SETTINGS = new CoreSettings(true, true, 5, 30 * SECOND, 10 * SECOND, SECOND);
+
+    private final RecordingPort port = new RecordingPort();
+    private ProducerCore core;
+    private long now = 1;
+
+    private void start(boolean transactional) {
+        core = transactional ? ProducerCore.transactional(SETTINGS, port) : new ProducerCore(SETTINGS, port);
+        topic(1);
+        core.nodeReady(1, now);
+        if (transactional) {
+            core.beginTransaction(7, (short) 0, now);
+        } else {
+            core.producerId(7, (short) 0, now);
+        }
+    }
+
+    private void topic(int id) {
+        TopicView.Leader leader = new TopicView.Leader(1, 1);
+        core.metadata(new TopicView("t", new UUID(0, id), null, List.of(leader, leader), 1 << 20), now);
+    }
+
+    private Batch batch(int partition, long expectedEndOffset) {
+        Batch batch = new Batch("batch", 2, now + 30 * SECOND, expectedEndOffset);
+        core.collected("t", partition, List.of(batch), NEVER, NEVER, now);
+        return batch;
+    }
+
+    private Batch batch(int partition) {
+        return batch(partition, Batch.UNCONDITIONAL);
+    }
+
+    private void refuse(int attempt, String reason) {
+        core.refused(
+                port.sent.get(attempt),
+                new ErrorDetails(ErrorCode.ABORTED, reason, reason, "", false, Outcome.NOT_APPLIED, Map.of(), null),
+                now);
+    }
+
+    private void loseAndRetry(int attempt) {
+        core.refused(
+                port.sent.get(attempt),
+                new ErrorDetails(
+                        ErrorCode.UNAVAILABLE,
+                        "REQUEST_TIMED_OUT",
+                        "",
+                        "",
+                        true,
+                        Outcome.INDETERMINATE,
+                        Map.of(),
+                        null),
+                now);
+        now += SECOND;
+        core.tick(now);
+    }
+
+    private static String identity(Batch batch) {
+        return batch.producerEpoch() + ":" + batch.sequence();
+    }
+
+    @Test
+    void shouldRestartSequencesInEachTransactionAndSendNothingBetweenThem() {
+        start(true);
+        batch(0);
+        core.stored(port.sent.get(0), 0, -1, now);
+        core.endTransaction(now);
+        Batch next = batch(0);
+        assertThat(port.sent).hasSize(1);
+
+        core.beginTransaction(7, (short) 1, now);
+
+        assertThat(identity(next)).isEqualTo("1:0");
+        assertThat(port.log).doesNotContain("allocate");
+    }
+
+    @Test
+    void shouldSendAnOpenBatchBehindOneInFlightWhenTheTransactionCommits() {
+        start(true);
+        batch(0);
+        port.open.add(new Batch("open", 1, now + 30 * SECOND));
+        core.collected("t", 0, List.of(), now + SECOND, now + 30 * SECOND, now);
+
+        core.flushTransaction(now);
+
+        assertThat(port.sent).hasSize(2);
+    }
+
+    @Test
+    void shouldFailTheWholeTransactionInsteadOfRaisingItsEpochAndIgnoreLateResponses() {
+        start(true);
+        Batch refused = batch(0);
+        Batch inFlight = batch(1);
+        refuse(0, "OUT_OF_ORDER_SEQUENCE_NUMBER");
+        Batch late = batch(0);
+        String cause = "another write of the record's transaction failed: OUT_OF_ORDER_SEQUENCE_NUMBER";
+        assertThat(port.told)
+                .containsExactly(
+                        "failed NOT_APPLIED OUT_OF_ORDER_SEQUENCE_NUMBER",
+                        "failed INDETERMINATE " + cause,
+                        "failed NOT_APPLIED " + cause);
+        assertThat(port.released).containsExactly(refused, late);
+
+        core.beginTransaction(7, (short) 1, now);
+        refuse(1, "INVALID_PRODUCER_EPOCH");
+
+        assertThat(identity(batch(1))).isEqualTo("1:0");
+        assertThat(port.told).hasSize(3);
+        assertThat(port.released).contains(inFlight);
+    }
+
+    @Test
+    void shouldFailATransactionOnlyIfItHasWrittenToARecreatedTopic() {
+        start(true);
+        batch(0);
+        core.stored(port.sent.get(0), 0, -1, now);
+        core.beginTransaction(7, (short) 1, now);
+        topic(2);
+        batch(0);
+        core.stored(port.sent.get(1), 0, -1, now);
+        topic(3);
+        batch(0);
+
+        assertThat(port.told).hasSize(3).last().asString().contains("was deleted and recreated");
+    }
+
+    @Test
+    void shouldSendAConditionalBatchAloneAndReuseItsSequenceAfterAMismatch() {
+        start(false);
+        batch(0);
+        Batch conditional = batch(0, 2);
+        Batch behind = batch(0);
+        assertThat(port.sent).hasSize(1);
+        core.stored(port.sent.get(0), 0, -1, now);
+        assertThat(port.sent).hasSize(2);
+        loseAndRetry(1);
+
+        refuse(2, "OFFSET_MISMATCH");
+
+        assertThat(port.told).containsExactly("stored 0", "failed NOT_APPLIED OFFSET_MISMATCH");
+        assertThat(identity(behind)).isEqualTo("0:2").isEqualTo(identity(conditional));
+    }
+
+    @Test
+    void shouldCallAConditionBeyondTheEndFinalOnlyAtTheFirstAttempt() {
+        start(false);
+        batch(0, 9);
+        refuse(0, "OFFSET_OUT_OF_RANGE");
+        assertThat(identity(batch(0, 9))).isEqualTo("0:0");
+        loseAndRetry(1);
+
+        refuse(2, "OFFSET_OUT_OF_RANGE");
+
+        assertThat(port.told)
+                .containsExactly("failed NOT_APPLIED OFFSET_OUT_OF_RANGE", "failed INDETERMINATE OFFSET_OUT_OF_RANGE");
+        assertThat(identity(batch(0))).isEqualTo("1:0");
+    }
+}
