@@ -8,6 +8,7 @@ import io.varve.client.Serde;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
+import io.varve.client.errors.OffsetMismatchException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,9 @@ import java.util.TreeMap;
 /**
  * Event sourcing: the topic of events is the source of truth, and the account balances are computed by replaying it.
  * Replaying up to an earlier offset yields the balances at that time. Each run also sees the events of earlier runs.
+ *
+ * <p>Each event is a conditional append, which succeeds only if its writer has seen all earlier events. Two writers can
+ * therefore never spend the same money.
  */
 public class EventSourcing {
     /** One partition gives all events a total order. With more partitions, events are ordered per account. */
@@ -30,23 +34,34 @@ public class EventSourcing {
             client.admin()
                     .createTopics(List.of(NewTopic.of(LEDGER.topic(), 1).config("retention.ms", -1)))
                     .join();
-            append(producer, "ann", "deposited 100");
-            append(producer, "bob", "deposited 40");
-            long mistake = append(producer, "ann", "withdrew 70");
-            long last = append(producer, "ann", "deposited 63"); // Ann meant to withdraw 7; a new event corrects it
+            long end = client.admin()
+                    .listOffsets(Map.of(LEDGER, Start.LATEST))
+                    .join()
+                    .get(LEDGER)
+                    .offset();
+            end = append(producer, end, "ann", "deposited 100");
+            end = append(producer, end, "bob", "deposited 40");
+            long mistake = end;
+            end = append(producer, end, "ann", "withdrew 70");
+            try {
+                append(producer, mistake, "ann", "withdrew 90"); // A second writer has not seen the withdrawal.
+            } catch (OffsetMismatchException e) {
+                long balance = replay(client, e.endOffset()).get("ann");
+                System.out.println("a concurrent withdrawal of 90 was refused: ann has " + balance);
+            }
+            end = append(producer, end, "ann", "deposited 63"); // Ann meant to withdraw 7; a new event corrects it
 
             System.out.println("before the mistake: " + replay(client, mistake));
             System.out.println("after it: " + replay(client, mistake + 1));
-            System.out.println("now: " + replay(client, last + 1));
+            System.out.println("now: " + replay(client, end));
         }
     }
 
-    /** Appends an event and returns its offset once the event is committed. */
-    static long append(Producer<String, String> producer, String account, String event) {
-        long offset = producer.sendSync(ProducerRecord.of(LEDGER.topic(), account, event))
-                .offset();
-        System.out.println("event " + offset + ": " + account + " " + event);
-        return offset;
+    /** Appends an event if the ledger still ends at the given offset, and returns its new end. */
+    static long append(Producer<String, String> producer, long end, String account, String event) {
+        producer.sendIfSync(ProducerRecord.of(LEDGER.topic(), account, event).expectOffset(end));
+        System.out.println("event " + end + ": " + account + " " + event);
+        return end + 1;
     }
 
     /** Computes the balances from all events before an offset. */

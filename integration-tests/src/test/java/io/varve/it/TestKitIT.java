@@ -79,6 +79,12 @@ class TestKitIT {
     }
 
     @Test
+    @VarveCluster
+    void shouldServeTransactionsAndConditionalAppends(VarveClient client) {
+        new ClientTransactions(client).checkAll();
+    }
+
+    @Test
     void shouldPassOnWhyANodeDoesNotStart() {
         assertThatThrownBy(() -> VarveServer.start(1, Map.of("log.levle", "debug")))
                 .hasMessageContaining("INVALID_CONFIG")

@@ -22,7 +22,7 @@ class ExamplesIT {
     private static final Path EXAMPLES = Path.of(System.getProperty("varve.sources"), "examples");
 
     @ParameterizedTest
-    @ValueSource(strings = {"LogSearch", "EventSourcing", "WorkQueue", "MetricWindows", "Pipeline"})
+    @ValueSource(strings = {"LogSearch", "EventSourcing", "ExactlyOnce", "WorkQueue", "MetricWindows", "Pipeline"})
     void shouldPrintWhatIsPromised(String name, VarveServer node, @TempDir Path directory) throws IOException {
         String promised = Files.readString(EXAMPLES.resolve("README.md"))
                 .split("[$] examples/run " + name + "\n", -1)[1]
