@@ -7,6 +7,8 @@ public final class Answers {
 
     public static void main(String[] args) throws Exception {
         try (Wire wire = new Wire(args[0])) {
+            // Kafka creates the topic of its transaction coordinators at the first request for one, and fails that request.
+            new TransactionalProducer(wire, "key", false).describe();
             for (Cases cases : List.of(
                     new ProduceCases(wire),
                     new ReadCases(wire),
@@ -15,6 +17,8 @@ public final class Answers {
                     new ClusterCases(wire),
                     new GroupCases(wire),
                     new PositionCases(wire),
+                    new TransactionCases(wire),
+                    new IsolationCases(wire),
                     new ClientCases(wire, args[0]))) {
                 try {
                     cases.run();

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
@@ -171,13 +170,7 @@ final class ProduceCases extends Cases {
         String acks = topic("sequence-acks");
         say("sequence without waiting for all replicas", () ->
                 wire.askLeader(acks, 11, produce(acks, Uuid.ZERO_UUID, 0, 1, idempotent(producer(), 0, 0, "a"))));
-        for (String name : Arrays.asList("", "t")) {
-            say("producer id for transactional id '" + name + "'", () -> wire.ask(
-                    4,
-                    new InitProducerIdRequestData()
-                            .setTransactionalId(name)
-                            .setTransactionTimeoutMs(name.isEmpty() ? 1000 : -1)));
-        }
+        say("producer id for transactional id ''", () -> wire.ask(4, anonymous().setTransactionalId("")));
         say("producer id with an epoch alone", () ->
                 wire.ask(4, anonymous().setProducerEpoch((short) 3)));
         say("producer id anew", () -> wire.ask(
