@@ -94,6 +94,11 @@ public final class Client {
         List<Future<RecordMetadata>> sent = new java.util.ArrayList<>();
         try (KafkaProducer<String, String> producer =
                 new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+            boolean isTransactional = settings.containsKey("transactional.id");
+            if (isTransactional) {
+                producer.initTransactions();
+                producer.beginTransaction();
+            }
             for (int i = first; i < first + count; i++) {
                 if (String.valueOf(i).equals(System.getenv("PAUSE_BEFORE"))) {
                     producer.flush();
@@ -109,6 +114,11 @@ public final class Client {
             }
             for (Future<RecordMetadata> one : sent) {
                 one.get();
+            }
+            if (isTransactional && System.getenv("ABORT") != null) {
+                producer.abortTransaction();
+            } else if (isTransactional) {
+                producer.commitTransaction();
             }
         }
     }

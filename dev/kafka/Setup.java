@@ -17,7 +17,7 @@ import org.apache.kafka.common.errors.RetriableException;
 
 /**
  * Prepares Kafka or Varve for the cases of dev/kafka-clients: {@code Setup SERVERS create TOPIC...}, {@code Setup SERVERS recreate
- * TOPIC...} or {@code Setup SERVERS user NAME PASSWORD}.
+ * TOPIC...} or {@code Setup SERVERS user NAME PASSWORD}. {@code Setup SERVERS offsets GROUP} prints a group's committed offsets.
  */
 public final class Setup {
     private static final int PARTITIONS = 4;
@@ -32,7 +32,11 @@ public final class Setup {
                     create(admin, rest);
                 }
                 case "user" -> createUser(admin, rest.get(0), rest.get(1));
-                default -> throw new IllegalArgumentException(args[1] + " is none of create, recreate, user");
+                case "offsets" -> admin.listConsumerGroupOffsets(rest.get(0))
+                        .partitionsToOffsetAndMetadata()
+                        .get()
+                        .forEach((partition, committed) -> System.out.println(committed.offset()));
+                default -> throw new IllegalArgumentException(args[1] + " is none of create, recreate, user, offsets");
             }
         }
     }

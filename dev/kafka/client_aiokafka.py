@@ -28,7 +28,12 @@ def options(servers: str, settings: tuple[str, ...]) -> dict[str, Any]:
 
 
 async def write(servers: str, topic: str, first: str, count: str, per_second: str, *settings: str) -> None:
-    async with AIOKafkaProducer(**options(servers, settings)) as producer:
+    named = options(servers, settings)
+    transactional_id = named.get("transactional_id")
+    async with AIOKafkaProducer(**named) as producer:
+        if transactional_id:
+            await producer.begin_transaction()
+            await producer.send_offsets_to_transaction({TopicPartition(topic, 0): int(first)}, transactional_id)
         began = time.monotonic()
         sent = []
         for i in range(int(first), int(first) + int(count)):
@@ -41,6 +46,8 @@ async def write(servers: str, topic: str, first: str, count: str, per_second: st
             value = None if i % 10 == 7 else b"v%d" % i
             sent.append(await producer.send(topic, key=key, value=value, headers=[("from", b"matrix")]))
         await asyncio.gather(*sent)
+        if transactional_id:
+            await (producer.abort_transaction() if "ABORT" in os.environ else producer.commit_transaction())
 
 
 async def read(servers: str, topic: str, by: str, start: str, *settings: str) -> None:

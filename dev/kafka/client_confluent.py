@@ -11,6 +11,13 @@ from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 def write(servers, topic, first, count, per_second, *settings):
     failures = []
     producer = Producer({"bootstrap.servers": servers, **dict(one.split("=", 1) for one in settings)})
+    transactional_id = dict(one.split("=", 1) for one in settings).get("transactional.id")
+    if transactional_id:
+        producer.init_transactions(60)
+        producer.begin_transaction()
+        group = consumer(servers, transactional_id, *(one for one in settings if "transactional.id" not in one))
+        producer.send_offsets_to_transaction([TopicPartition(topic, 0, int(first))], group.consumer_group_metadata(), 60)
+        group.close()
     began = time.monotonic()
     for i in range(int(first), int(first) + int(count)):
         if str(i) == os.environ.get("PAUSE_BEFORE"):
@@ -28,6 +35,8 @@ def write(servers, topic, first, count, per_second, *settings):
         producer.poll(0)
     if producer.flush(60) or failures:
         sys.exit(f"{len(failures)} not written, the first for {failures[:1]}")
+    if transactional_id:
+        (producer.abort_transaction if "ABORT" in os.environ else producer.commit_transaction)(60)
 
 
 def consumer(servers, group, *settings):

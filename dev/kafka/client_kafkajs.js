@@ -25,14 +25,22 @@ const kafka = new Kafka({
 // KafkaJS does not batch by itself. A fast writer passes all records to one send(), and a slow one passes one record to each:
 // a send() that goes to several brokers can drop records when it is retried after a leader has moved.
 async function write(first, count, perSecond) {
-  const producer = kafka.producer({ idempotent: settings["enable.idempotence"] === "true" });
+  const transactionalId = settings["transactional.id"];
+  const idempotent = settings["enable.idempotence"] === "true" || transactionalId !== undefined;
+  const producer = kafka.producer({ idempotent, transactionalId });
   const acks = { 0: 0, 1: 1, all: -1 }[settings.acks];
   const compression = { gzip: CompressionTypes.GZIP }[settings["compression.type"]];
   await producer.connect();
+  const transaction = transactionalId ? await producer.transaction() : undefined;
+  await transaction?.sendOffsets({
+    consumerGroupId: transactionalId,
+    topics: [{ topic, partitions: [{ partition: 0, offset: String(first) }] }],
+  });
+  const sender = transaction ?? producer;
   const began = Date.now();
   const messages = [];
   const flush = async () => {
-    if (messages.length > 0) await producer.send({ topic, acks, compression, messages: messages.splice(0) });
+    if (messages.length > 0) await sender.send({ topic, acks, compression, messages: messages.splice(0) });
   };
   for (let i = first; i < first + count; i++) {
     if (String(i) === process.env.PAUSE_BEFORE) {
@@ -49,6 +57,7 @@ async function write(first, count, perSecond) {
     messages.push({ key, value, headers: { from: "matrix" } });
   }
   await flush();
+  await (process.env.ABORT ? transaction?.abort() : transaction?.commit());
   await producer.disconnect();
 }
 

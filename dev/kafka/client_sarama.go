@@ -66,6 +66,8 @@ func configure(words []string) *sarama.Config {
 		case "enable.idempotence":
 			config.Producer.Idempotent = true
 			config.Net.MaxOpenRequests = 1
+		case "isolation.level":
+			config.Consumer.IsolationLevel = map[string]sarama.IsolationLevel{"read_committed": sarama.ReadCommitted}[value]
 		case "ssl.ca.location":
 			config.Net.TLS.Enable = true
 			config.Net.TLS.Config = &tls.Config{RootCAs: x509.NewCertPool()}
