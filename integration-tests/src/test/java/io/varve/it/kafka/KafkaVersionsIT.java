@@ -267,11 +267,12 @@ class KafkaVersionsIT {
         return answers;
     }
 
-    /** Again for as long as the node reads its groups, as clients do. */
+    /** Retries while the node loads a coordinator, as clients do. */
     private static AbstractResponse ask(short version, ApiMessage request) throws IOException {
         try (TestConnection talk = new TestConnection(PORT)) {
             AbstractResponse answer = talk.ask(version, request);
             while (answer.errorCounts().containsKey(Errors.COORDINATOR_LOAD_IN_PROGRESS)
+                    || answer.errorCounts().containsKey(Errors.NOT_COORDINATOR)
                     || answer.errorCounts().containsKey(Errors.COORDINATOR_NOT_AVAILABLE)) {
                 answer = talk.ask(version, request);
             }

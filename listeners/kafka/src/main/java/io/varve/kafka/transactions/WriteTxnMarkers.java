@@ -7,7 +7,6 @@ import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import io.varve.proto.v1.AbortHangingTransactionRequest;
-import io.varve.proto.v1.Operation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +23,6 @@ public record WriteTxnMarkers(TransactionOperations transactions) implements Han
 
     @Override
     public void handle(Call call, WriteTxnMarkersRequestData request) {
-        call.caller().requireOnCluster(Operation.OPERATION_ALTER);
         WriteTxnMarkersResponseData response = new WriteTxnMarkersResponseData();
         List<CompletableFuture<WritableTxnMarkerPartitionResult>> parts = new ArrayList<>();
         for (WritableTxnMarker marker : request.markers()) {
