@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.record.BatchHeader;
 import io.varve.record.TransactionMarker;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -195,6 +196,28 @@ class TransactionCompactionTest {
 
             assertThat(damaged.log.compactedEndOffset()).as("bit %d", bit).isLessThan(2);
         }
+    }
+
+    @Test
+    void shouldNotTakeAnAbortedRecordForCommittedBehindADamagedHeader() throws Exception {
+        String large = "x".repeat(700); // Each of these fills a segment.
+        replica.send(PLAIN, "a=1", "b=" + large);
+        replica.log.roll().join();
+        replica.send(PLAIN, "c=" + large);
+        replica.compact(5000);
+        replica.send(1, "a=aborted");
+        replica.end(1, ABORT);
+        Path second = TransactionalLog.FOLDER.resolve("%020d.log".formatted(2));
+        replica.files.flipBit(second, 8L * BatchHeader.MAGIC_AT);
+
+        try {
+            replica.compact(6000);
+        } catch (LogException e) {
+            assertThat(e.kind()).isEqualTo(LogException.Kind.DAMAGED);
+        }
+
+        replica.files.flipBit(second, 8L * BatchHeader.MAGIC_AT);
+        assertThat(replica.records()).contains("0 a=1");
     }
 
     @Test

@@ -25,6 +25,7 @@ final class HeaderRun {
     private int index;
     private long position;
     private long offset;
+    private boolean isDamaged;
 
     /** @param segments all segments of the log, including the active one */
     HeaderRun(List<Segment> segments, long endOffset, ColdReads reads) {
@@ -36,6 +37,11 @@ final class HeaderRun {
 
     boolean isAtEnd() {
         return index == segments.size();
+    }
+
+    /** Returns whether the run ended at an invalid header below this offset. */
+    boolean endedAtDamageBelow(long belowOffset) {
+        return isDamaged && offset < belowOffset;
     }
 
     /** Continues until about {@code maxBytes} were read, and returns the number of bytes read. */
@@ -69,6 +75,7 @@ final class HeaderRun {
         position = walk.position();
         offset = walk.offset();
         if (walk.problem() != null) { // The readers of the records report the damage.
+            isDamaged = true;
             index = segments.size();
         } else if (position >= size) {
             index++;

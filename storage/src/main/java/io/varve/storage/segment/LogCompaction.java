@@ -145,7 +145,8 @@ final class LogCompaction implements CompactionPass {
             outcomes.note(batch, at);
         });
         if (headers.isAtEnd()) {
-            endOffset = outcomes.decidedEndOffset(); // T19
+            // T19: no outcome is known behind damage, and the search for keys would not meet damage below its start.
+            endOffset = headers.endedAtDamageBelow(plan.dirtyFrom()) ? plan.dirtyFrom() : outcomes.decidedEndOffset();
             phase = Phase.KEYS;
         }
     }
