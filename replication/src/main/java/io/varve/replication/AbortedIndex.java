@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +31,7 @@ final class AbortedIndex {
     private final Replica replica;
     private final PartitionLoop loop;
     private final ProducerSnapshotter snapshots;
+    private final AtomicInteger rebuilds = new AtomicInteger();
     private boolean writing;
 
     AbortedIndex(
@@ -124,6 +126,11 @@ final class AbortedIndex {
         return withRecords(batches, overlapping);
     }
 
+    /** Counts the replays for lost files. A replay finds no range for batches that were read before it and compacted since. Any thread may call it. */
+    int rebuilds() {
+        return rebuilds.get();
+    }
+
     /** As {@link #among}, without blocking, for a view that {@link AbortedRanges.View#isInMemoryFrom is in memory} from {@code fromOffset}. */
     static List<AbortedRange> amongRecent(ByteBuf batches, long fromOffset, long toOffset, AbortedRanges.View view) {
         return withRecords(batches, view.inMemory(fromOffset, toOffset));
@@ -155,6 +162,7 @@ final class AbortedIndex {
         }
         long logStart = log.logStartOffset();
         List<AbortedRange> ranges = ProducerReplay.aborted(log, partition, file);
+        rebuilds.incrementAndGet(); // before another reader can find the file
         requireRetained(fromOffset);
         if (log.logStartOffset() == logStart) {
             try {

@@ -300,10 +300,17 @@ public final class PartitionReader {
             try {
                 int maxBytes = closed ? 0 : listener.permit(wantedBytes);
                 if (maxBytes > 0) {
+                    int rebuilds = source.aborted().rebuilds();
                     batches = source.log()
                             .read(from, maxBytes, visibleEnd, source.runtime().allocator());
                     if (ranges != null) {
-                        aborted = source.aborted().among(batches, from, endOffsetOf(batches), ranges);
+                        long end = endOffsetOf(batches);
+                        aborted = source.aborted().among(batches, from, end, ranges);
+                        if (source.aborted().rebuilds() != rebuilds) { // I33: the ranges cover what is in the log now.
+                            ByteBuf stale = batches;
+                            batches = readAgain(from, end, maxBytes);
+                            stale.release();
+                        }
                     }
                     listener.onRead(batches.capacity());
                 }
@@ -319,6 +326,18 @@ public final class PartitionReader {
             Throwable cause = failure;
             source.loop().post(() -> finishColdGuarded(read, found, cause));
         });
+    }
+
+    /** Reads the batches that begin below {@code end}. Only an empty batch that compaction has made can reach beyond it. */
+    private ByteBuf readAgain(long from, long end, int maxBytes) throws LogException {
+        ByteBuf batches =
+                source.log().read(from, maxBytes, Long.MAX_VALUE, source.runtime().allocator());
+        ByteBuffer bytes = batches.nioBuffer();
+        int at = 0;
+        while (at < bytes.limit() && BatchHeader.baseOffset(bytes, at) < end) {
+            at += BatchHeader.sizeInBytes(bytes, at);
+        }
+        return batches.writerIndex(batches.readerIndex() + at);
     }
 
     private void finishColdGuarded(@Nullable ByteBuf batches, List<AbortedRange> aborted, @Nullable Throwable failure) {
