@@ -2,7 +2,6 @@
 package io.varve.coordinator.core;
 
 import io.varve.proto.v1.Error;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** Receives the result of one operation. Exactly one method is called, on the coordinator's loop, possibly before the submitting call returns. */
@@ -23,10 +22,5 @@ public interface Reply<A> {
                 onError.accept(error);
             }
         };
-    }
-
-    /** Returns a reply that completes the future, or fails it with a {@link CoordinatorException}. */
-    static <A> Reply<A> completing(CompletableFuture<A> future) {
-        return of(future::complete, error -> future.completeExceptionally(new CoordinatorException(error)));
     }
 }
