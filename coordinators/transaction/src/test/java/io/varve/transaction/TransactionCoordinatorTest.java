@@ -130,6 +130,14 @@ class TransactionCoordinatorTest {
     }
 
     @Test
+    void shouldAnswerARepeatedInitOfAnExpiredIdWithTheSameProducer() { // T5
+        ProducerIdAndEpoch expired = new ProducerIdAndEpoch(7, (short) 3);
+        ProducerIdAndEpoch created = node.get(coordinator.init(ID, TIMEOUT_MILLIS, expired));
+
+        assertThat(node.get(coordinator.init(ID, TIMEOUT_MILLIS, expired))).isEqualTo(created);
+    }
+
+    @Test
     void shouldGiveNoFinalAnswerWithoutACommittedRecord() { // T3
         ProducerIdAndEpoch producer = node.init();
         node.get(coordinator.add(ID, producer, List.of(FIRST)));

@@ -75,7 +75,7 @@ public final class TransactionMachine implements StateMachine {
         }
         IdState state = ids.get(id);
         if (state == null) {
-            return create(id, timeoutMillis, newProducerId);
+            return create(id, timeoutMillis, given, newProducerId);
         }
         boolean missedNewEpoch = given != null && given.equals(state.previous());
         if (given != null && !missedNewEpoch && !state.isCurrent(given)) {
@@ -93,7 +93,7 @@ public final class TransactionMachine implements StateMachine {
         return write(id, state, empty(producer, given, timeoutMillis, state.decision()), Answer.of(producer));
     }
 
-    private Step<Answer<ProducerIdAndEpoch>> create(String id, int timeoutMillis, LongSupplier newProducerId) {
+    private Step<Answer<ProducerIdAndEpoch>> create(String id, int timeoutMillis, @Nullable ProducerIdAndEpoch given, LongSupplier newProducerId) {
         List<IdRecord> records = new ArrayList<>();
         if (ids.newest().size() >= settings.idsPerShard()) {
             records.add(idleIds(Long.MAX_VALUE)
@@ -101,7 +101,7 @@ public final class TransactionMachine implements StateMachine {
                     .orElseThrow(() -> new CoordinatorException(Refusals.tooManyIds(id, settings.idsPerShard()))));
         }
         ProducerIdAndEpoch producer = new ProducerIdAndEpoch(newProducerId.getAsLong(), (short) 0);
-        records.add(new IdRecord(id, empty(producer, null, timeoutMillis, null)));
+        records.add(new IdRecord(id, empty(producer, given, timeoutMillis, null)));
         return Step.of(records, Answer.of(producer));
     }
 
