@@ -330,8 +330,8 @@ public final class PartitionReader {
 
     /** Reads the batches that begin below {@code end}. Only an empty batch that compaction has made can reach beyond it. */
     private ByteBuf readAgain(long from, long end, int maxBytes) throws LogException {
-        ByteBuf batches =
-                source.log().read(from, maxBytes, Long.MAX_VALUE, source.runtime().allocator());
+        ByteBuf batches = source.log()
+                .read(from, maxBytes, Long.MAX_VALUE, source.runtime().allocator());
         ByteBuffer bytes = batches.nioBuffer();
         int at = 0;
         while (at < bytes.limit() && BatchHeader.baseOffset(bytes, at) < end) {

@@ -51,10 +51,10 @@ final class RecordTimes {
             return new OffsetAnswer.Found(offset, OffsetAnswer.NO_TIMESTAMP, delivery.leaderEpoch());
         }
         // The base timestamp of a marker may be its delete horizon (T20).
-        long time = BatchHeader.timestampType(batch, 0) == TimestampType.LOG_APPEND_TIME
-                        || BatchHeader.isControl(batch, 0)
-                ? BatchHeader.maxTimestamp(batch, 0)
-                : BatchHeader.baseTimestamp(batch, 0);
+        long time =
+                BatchHeader.timestampType(batch, 0) == TimestampType.LOG_APPEND_TIME || BatchHeader.isControl(batch, 0)
+                        ? BatchHeader.maxTimestamp(batch, 0)
+                        : BatchHeader.baseTimestamp(batch, 0);
         return new OffsetAnswer.Found(Math.max(offset, BatchHeader.baseOffset(batch, 0)), time, delivery.leaderEpoch());
     }
 }

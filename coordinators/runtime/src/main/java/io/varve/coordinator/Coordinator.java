@@ -102,7 +102,8 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
     /** Runs a task on the loop, and completes with the result that the task gives to its reply. */
     public <A> CompletableFuture<A> submit(Consumer<Reply<A>> task) {
         CompletableFuture<A> future = new CompletableFuture<>();
-        loop.post(() -> task.accept(Reply.of(future::complete, error -> future.completeExceptionally(new CoordinatorException(error)))));
+        loop.post(() -> task.accept(
+                Reply.of(future::complete, error -> future.completeExceptionally(new CoordinatorException(error)))));
         return future;
     }
 

@@ -93,7 +93,8 @@ public final class TransactionMachine implements StateMachine {
         return write(id, state, empty(producer, given, timeoutMillis, state.decision()), Answer.of(producer));
     }
 
-    private Step<Answer<ProducerIdAndEpoch>> create(String id, int timeoutMillis, @Nullable ProducerIdAndEpoch given, LongSupplier newProducerId) {
+    private Step<Answer<ProducerIdAndEpoch>> create(
+            String id, int timeoutMillis, @Nullable ProducerIdAndEpoch given, LongSupplier newProducerId) {
         List<IdRecord> records = new ArrayList<>();
         if (ids.newest().size() >= settings.idsPerShard()) {
             records.add(idleIds(Long.MAX_VALUE)
