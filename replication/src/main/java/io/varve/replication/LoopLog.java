@@ -259,7 +259,7 @@ final class LoopLog implements ReplicaLog {
     @Override
     public void replayProducers(ProducersDone done) {
         if (tailHasTransactions) { // A replay finds no range for aborted batches that compaction removed from the files
-                                   // (I33).
+            // (I33).
             tail.clear();
             tailHasTransactions = false;
         }
