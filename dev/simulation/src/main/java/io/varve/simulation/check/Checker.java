@@ -27,13 +27,15 @@ public final class Checker implements WorldEvents, ClientEvents {
     private final Liveness liveness;
     private final GroupChecks groups;
     private final SettledGroups settledGroups;
+    private final TransactionChecks transactions;
     private final Map<Integer, Stop> stops = new TreeMap<>();
     private long steps;
 
     public Checker(ClusterView cluster) {
         evidence = new Evidence(cluster);
         PositionsStay positions = new PositionsStay(evidence);
-        invariants = all(evidence, positions);
+        transactions = new TransactionChecks(evidence);
+        invariants = transactions.after(all(evidence, positions));
         settledGroups = new SettledGroups(evidence, positions);
         liveness = new Liveness(evidence);
         groups = new GroupChecks(evidence, invariants);
@@ -102,10 +104,11 @@ public final class Checker implements WorldEvents, ClientEvents {
         return evidence.ledger.acknowledged();
     }
 
-    /** What a cluster that nothing disturbs any more still lacks (L1-L7); empty when all is well. */
+    /** What a cluster that nothing disturbs any more still lacks (L1-L10); empty when all is well. */
     public List<Violation> unhealed() {
         List<Violation> missing = liveness.missing();
-        return missing.isEmpty() ? settledGroups.missing() : missing;
+        missing = missing.isEmpty() ? settledGroups.missing() : missing;
+        return missing.isEmpty() ? transactions.missing() : missing;
     }
 
     /** The last look, at everything and every file. */
@@ -352,6 +355,11 @@ public final class Checker implements WorldEvents, ClientEvents {
     @Override
     public GroupEvents groups() {
         return groups;
+    }
+
+    @Override
+    public TransactionEvents transactions() {
+        return transactions;
     }
 
     // ---- the loop

@@ -16,6 +16,7 @@ final class Evidence {
     final ClusterView cluster;
     final Ledger ledger = new Ledger();
     final GroupTruth groups = new GroupTruth();
+    final TransactionTruth transactions = new TransactionTruth(this::partition);
     private final Map<LogId, PartitionTruth> partitions = new LinkedHashMap<>();
     private final List<Violation> violations = new ArrayList<>();
 

@@ -2,6 +2,7 @@
 package io.varve.simulation.check;
 
 import io.varve.group.machine.GroupRecord;
+import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
 import io.varve.record.LogRecord;
 import io.varve.storage.LogId;
@@ -37,7 +38,8 @@ final class GroupTruth {
 
     void wrote(long batchId, ByteBuffer batch) {
         List<GroupRecord> records = new ArrayList<>();
-        for (BatchReader reader = BatchReader.of(batch, MAX_BYTES); reader.hasNext(); ) {
+        boolean isPlain = !BatchHeader.isTransactional(batch, batch.position()); // I37 covers the others.
+        for (BatchReader reader = BatchReader.of(batch, MAX_BYTES); isPlain && reader.hasNext(); ) {
             LogRecord record = reader.next();
             GroupRecord said = GroupRecord.of(java.util.Objects.requireNonNull(record.key()), record.value());
             if (said != null) {

@@ -18,7 +18,9 @@ final class ImmutableBatches extends Invariant {
     void advanced(ReplicaMirror leader, ReplicaView view, int fromIndex) {
         for (int i = fromIndex; i < leader.partition.committed.size(); i++) {
             BatchSeen batch = leader.partition.committed.at(i);
-            if (evidence.ledger.batch(batch.batchId()) == null && !evidence.groups.wrote(batch.batchId())) {
+            if (evidence.ledger.batch(batch.batchId()) == null
+                    && !evidence.groups.wrote(batch.batchId())
+                    && !evidence.transactions.isWrittenByNode(batch.batchId())) {
                 fail(leader.id(), "nobody sent what is committed at " + batch);
             }
         }

@@ -37,6 +37,15 @@ final class ProducerStateIsFunctionOfLog extends Invariant {
         for (int i = 0; i < replica.log.size(); i++) {
             BatchSeen batch = replica.log.at(i);
             Ledger.Sent sent = evidence.ledger.batch(batch.batchId());
+            ByteBuffer transactional = evidence.transactions.bytes(batch.batchId());
+            if (transactional != null) { // I36
+                transactional.putLong(BatchHeader.BASE_OFFSET_AT, batch.baseOffset());
+                replayed.replay(transactional, 0, 0);
+                continue;
+            }
+            if (evidence.groups.wrote(batch.batchId())) {
+                continue; // It has no producer.
+            }
             if (sent == null) {
                 return; // Others say what is wrong with that.
             }

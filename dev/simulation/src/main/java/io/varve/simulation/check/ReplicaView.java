@@ -32,6 +32,9 @@ public interface ReplicaView {
 
     long highWatermark();
 
+    /** The offset below which a leader lets committed readers read (T15). */
+    long lastStableOffset();
+
     long logStartOffset();
 
     long stagedEndOffset();

@@ -65,6 +65,11 @@ final class SteadyView implements ReplicaView {
     }
 
     @Override
+    public long lastStableOffset() {
+        return view.lastStableOffset();
+    }
+
+    @Override
     public long logStartOffset() {
         return view.logStartOffset();
     }

@@ -81,6 +81,10 @@ public interface WorldEvents {
 
     GroupEvents groups();
 
+    // ---- transactions
+
+    TransactionEvents transactions();
+
     // ---- the loop
 
     /** An event of this replica has been handled, everything of it. */

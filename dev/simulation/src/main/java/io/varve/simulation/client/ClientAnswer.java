@@ -7,6 +7,7 @@ import io.varve.metadata.image.CommandResult;
 import io.varve.proto.v1.CommitOffsetsResponse;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.HeartbeatResponse;
+import io.varve.storage.AbortedRange;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -36,6 +37,18 @@ public sealed interface ClientAnswer {
             return 64 + batches.remaining();
         }
     }
+
+    /** To {@link TransactionRequest.ReadCommitted}: the batches as stored, with the aborted ranges among them (T16). */
+    record CommittedRecords(ByteBuffer batches, List<AbortedRange> aborted, long lastStableOffset, int leaderEpoch)
+            implements ClientAnswer {
+        @Override
+        public int sizeBytes() {
+            return 64 + batches.remaining();
+        }
+    }
+
+    /** To a {@link TransactionRequest} for a coordinator or a peer. The value is immutable. */
+    record Value(Object value) implements ClientAnswer {}
 
     /** To {@link ClientRequest.Fetch}: what was read before ends here at {@code endOffset} (P32). */
     record Diverged(long endOffset, int leaderEpoch) implements ClientAnswer {}

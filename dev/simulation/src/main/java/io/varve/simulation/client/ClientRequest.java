@@ -11,7 +11,15 @@ import java.util.List;
 import java.util.UUID;
 
 /** What a simulated client asks of a node. <i>Immutable.</i> */
-public sealed interface ClientRequest {
+public sealed interface ClientRequest
+        permits ClientRequest.Produce,
+                ClientRequest.Fetch,
+                ClientRequest.Latest,
+                ClientRequest.Metadata,
+                ClientRequest.ProducerId,
+                ClientRequest.OfGroup,
+                ClientRequest.Administer,
+                TransactionRequest {
     /** About how much it weighs on the network. */
     default int sizeBytes() {
         return 64;

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  * Single questions of a client to nodes, each on a connection to that node that is made when it is wanted. <i>Confined to
  * the client's machine.</i>
  */
-final class NodeCalls {
+public final class NodeCalls {
     /** Hears the answer, once. */
     @FunctionalInterface
-    interface Done {
+    public interface Done {
         /** Null: there was none in time; whatever was asked for may have been done. */
         void answered(@Nullable ClientAnswer answer);
     }
@@ -23,11 +23,11 @@ final class NodeCalls {
     private final Map<Integer, Line> lines = new TreeMap<>();
     private long lastNumber;
 
-    NodeCalls(ClientHost host) {
+    public NodeCalls(ClientHost host) {
         this.host = host;
     }
 
-    void call(int node, ClientRequest request, long timeoutNanos, Done done) {
+    public void call(int node, ClientRequest request, long timeoutNanos, Done done) {
         Line line = lines.get(node);
         if (line == null) {
             line = new Line(node);

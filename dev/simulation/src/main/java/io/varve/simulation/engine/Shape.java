@@ -9,7 +9,6 @@ import java.util.Locale;
  * @param partitions of all topics at the beginning
  * @param faultsEndNanos when everything is healed and no fault begins any more
  * @param endNanos when the run ends
- * @param members of groups; without any there are no groups
  */
 public record Shape(
         int nodes,
@@ -19,9 +18,10 @@ public record Shape(
         int consumers,
         long faultsEndNanos,
         long endNanos,
-        int members) {
+        Extras extras) {
 
     private static final long SECOND = 1_000_000_000L;
+    private static final String TRANSACTIONS = " transactions";
 
     /**
      * Five nodes, three voters, eight partitions; faults for half a minute, then more than the 37 s that the slowest rules need together: a connection that
@@ -29,18 +29,54 @@ public record Shape(
      */
     public static final Shape USUAL = new Shape(5, 3, 8, 4, 3, 30 * SECOND, 72 * SECOND);
 
-    /** Without groups. */
+    /**
+     * The clients that only some runs have.
+     *
+     * @param members of groups; without any there are no groups
+     * @param transactions whether there are transactional clients and conditional appends
+     */
+    public record Extras(int members, boolean transactions) {}
+
+    /** Without groups and transactions. */
     public Shape(
             int nodes, int voters, int partitions, int producers, int consumers, long faultsEndNanos, long endNanos) {
-        this(nodes, voters, partitions, producers, consumers, faultsEndNanos, endNanos, 0);
+        this(nodes, voters, partitions, producers, consumers, faultsEndNanos, endNanos, new Extras(0, false));
+    }
+
+    public int members() {
+        return extras.members();
+    }
+
+    public boolean transactions() {
+        return extras.transactions();
     }
 
     public Shape withMembers(int newMembers) {
-        return new Shape(nodes, voters, partitions, producers, consumers, faultsEndNanos, endNanos, newMembers);
+        return new Shape(
+                nodes,
+                voters,
+                partitions,
+                producers,
+                consumers,
+                faultsEndNanos,
+                endNanos,
+                new Extras(newMembers, transactions()));
+    }
+
+    public Shape withTransactions(boolean enabled) {
+        return new Shape(
+                nodes,
+                voters,
+                partitions,
+                producers,
+                consumers,
+                faultsEndNanos,
+                endNanos,
+                new Extras(members(), enabled));
     }
 
     public Shape withLoad(int newPartitions, int newProducers, int newConsumers) {
-        return new Shape(nodes, voters, newPartitions, newProducers, newConsumers, faultsEndNanos, endNanos, members);
+        return new Shape(nodes, voters, newPartitions, newProducers, newConsumers, faultsEndNanos, endNanos, extras);
     }
 
     @Override
@@ -55,12 +91,12 @@ public record Shape(
                 consumers,
                 faultsEndNanos / 1000,
                 endNanos / 1000);
-        return members == 0 ? text : text + " members=" + members;
+        return text + (members() == 0 ? "" : " members=" + members()) + (transactions() ? TRANSACTIONS : "");
     }
 
     static Shape parse(String text) {
         long[] values = new long[8];
-        String[] words = text.trim().split(" +", -1);
+        String[] words = text.replace(TRANSACTIONS, "").trim().split(" +", -1);
         String[] names = {"nodes", "voters", "partitions", "producers", "consumers", "faultsEnd", "end", "members"};
         int wanted = words.length < names.length ? names.length - 1 : names.length; // the last one may be left out
         for (int i = 0; i < wanted; i++) {
@@ -78,6 +114,6 @@ public record Shape(
                 (int) values[4],
                 values[5] * 1000,
                 values[6] * 1000,
-                (int) values[7]);
+                new Extras((int) values[7], text.contains(TRANSACTIONS)));
     }
 }

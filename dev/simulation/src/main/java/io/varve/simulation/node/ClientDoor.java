@@ -3,6 +3,7 @@ package io.varve.simulation.node;
 
 import io.varve.simulation.client.ClientRequest;
 import io.varve.simulation.client.NodeFront;
+import io.varve.simulation.client.TransactionRequest;
 import io.varve.simulation.engine.NetStream;
 import io.varve.simulation.engine.StreamHandler;
 
@@ -23,6 +24,8 @@ final class ClientDoor {
                 if (request.body() instanceof ClientRequest.OfGroup asked) {
                     asksGroups = true;
                     loop.run(() -> visit.handle(asked, reply));
+                } else if (request.body() instanceof TransactionRequest asked) {
+                    groups.transactions().receive(stream, asked, reply);
                 } else {
                     loop.run(() -> front.handle((ClientRequest) request.body(), reply));
                 }

@@ -46,6 +46,7 @@ final class ClientWorkload implements World.Administration {
     private final GroupTraffic groups;
     private final MoveTraffic moves;
     private final VoterTraffic voters;
+    private final TransactionTraffic transactions;
     private int created;
 
     ClientWorkload(World world, OperatorView view) {
@@ -57,10 +58,12 @@ final class ClientWorkload implements World.Administration {
         if (manual) {
             operator.recoverManually();
         }
-        for (int i = 0; i < world.plan().shape().producers(); i++) {
+        // Transactions replace half of the plain clients, so that their runs take no longer than others.
+        int share = world.plan().shape().transactions() ? 2 : 1;
+        for (int i = 0; i * share < world.plan().shape().producers(); i++) {
             producers.add(new SimProducer(world.newClient(), setup(i), world.checker()));
         }
-        for (int i = 0; i < world.plan().shape().consumers(); i++) {
+        for (int i = 0; i * share < world.plan().shape().consumers(); i++) {
             int partition = random.nextInt(Math.max(1, partitionsEach()));
             consumers.add(new SimConsumer(
                     world.newClient(), i, TOPICS.get(i % TOPICS.size()), partition, nodes(), world.checker()));
@@ -68,6 +71,7 @@ final class ClientWorkload implements World.Administration {
         this.groups = new GroupTraffic(world, view, operator, TOPICS, REPLICAS);
         this.moves = new MoveTraffic(world, view, operator, this::beginsToChangeMinimum);
         this.voters = new VoterTraffic(world);
+        this.transactions = new TransactionTraffic(world, view, operator, TOPICS, partitionsEach());
     }
 
     private ProducerSetup setup(int number) {
@@ -103,6 +107,7 @@ final class ClientWorkload implements World.Administration {
         producers.forEach(SimProducer::start);
         consumers.forEach(SimConsumer::start);
         groups.begin();
+        transactions.begin();
         new AccessTraffic(world, view, operator).begin();
     }
 
@@ -125,11 +130,17 @@ final class ClientWorkload implements World.Administration {
     /** No more batches: what is open comes to its end. */
     void stopProducing() {
         producers.forEach(SimProducer::stop);
+        transactions.stop();
     }
 
     /** Batches of which nobody has heard yet what became of them. */
     int waiting() {
         return producers.stream().mapToInt(SimProducer::waiting).sum();
+    }
+
+    /** Returns the number of calls to transaction coordinators that have no final answer. */
+    int waitingForCoordinators() {
+        return transactions.waiting();
     }
 
     void stop() {

@@ -137,6 +137,8 @@ public final class ClusterRun implements SeedRun {
                 fail(all.get(0));
             } else if (traffic.waiting() > 0) {
                 fail("L4", traffic.waiting() + " batches are still open");
+            } else if (traffic.waitingForCoordinators() > 0) {
+                fail("L10", traffic.waitingForCoordinators() + " calls to transaction coordinators have no answer");
             }
         }
 

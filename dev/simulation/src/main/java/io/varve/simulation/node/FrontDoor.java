@@ -11,12 +11,15 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchCheck;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
+import io.varve.replication.AppendCompletion;
 import io.varve.replication.AppendResult;
+import io.varve.replication.CoordinatorCheck;
 import io.varve.replication.Delivery;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionReader;
 import io.varve.replication.PartitionStatus;
+import io.varve.replication.ReadIsolation;
 import io.varve.replication.ReadListener;
 import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
@@ -61,8 +64,16 @@ final class FrontDoor implements NodeFront {
         this.administration = administration;
     }
 
+    ProducerIdBlocks producerIds() {
+        return producerIds;
+    }
+
     @Override
     public void produce(ClientRequest.Produce request, Reply reply) {
+        produce(request, null, Append.ANY_OFFSET, reply);
+    }
+
+    void produce(ClientRequest.Produce request, @Nullable CoordinatorCheck admission, long expectedEnd, Reply reply) {
         ByteBuffer bytes = request.batch();
         BatchCheck check = BatchCheck.checkProduced(bytes, bytes.position(), bytes.remaining(), MAX_BATCH_BYTES);
         if (!check.isValid()) {
@@ -79,8 +90,12 @@ final class FrontDoor implements NodeFront {
         Chunk chunk = Chunk.of(Unpooled.wrappedBuffer(bytes));
         long deadline = node.loop().nowNanos() + request.timeoutNanos();
         Partition partition = replica.partition();
-        partition.append(new Append(chunk, request.acks(), request.leaderEpoch(), deadline, result -> {
-            if (result instanceof AppendResult.Appended appended && node.isAlive()) {
+        // A delayed attempt of a refused conditional batch looks like a duplicate of the batch that reused its sequence
+        // (T28). Its producer no
+        // longer listens, so only the answers that arrive are checked.
+        boolean isChecked = expectedEnd == Append.ANY_OFFSET;
+        AppendCompletion completion = result -> {
+            if (result instanceof AppendResult.Appended appended && node.isAlive() && isChecked) {
                 // Refused in any other epoch; of one that named none nobody can say more than this.
                 int epoch = request.leaderEpoch() == Append.ANY_EPOCH
                         ? replica.replica().leaderEpoch()
@@ -90,7 +105,9 @@ final class FrontDoor implements NodeFront {
             if (request.acks() != AckLevel.NONE || !(result instanceof AppendResult.Appended)) {
                 reply.answer(NodeErrors.of(result));
             }
-        }));
+        };
+        partition.append(new Append(
+                chunk, request.acks(), request.leaderEpoch(), deadline, completion, false, admission, expectedEnd));
     }
 
     private ClientAnswer missing(LogId id) {
@@ -101,6 +118,10 @@ final class FrontDoor implements NodeFront {
 
     @Override
     public void fetch(ClientRequest.Fetch request, Reply reply) {
+        fetch(request, ReadIsolation.UNCOMMITTED, reply);
+    }
+
+    void fetch(ClientRequest.Fetch request, ReadIsolation isolation, Reply reply) {
         LogId id = new LogId(request.topicId(), request.partition());
         HostedReplica replica = replicas.find(id);
         if (replica == null) {
@@ -112,7 +133,8 @@ final class FrontDoor implements NodeFront {
                             request.lastReadEpoch(),
                             request.leaderEpoch(),
                             request.maxBytes(),
-                            request.maxBytes()));
+                            request.maxBytes(),
+                            isolation));
         }
     }
 
@@ -122,6 +144,7 @@ final class FrontDoor implements NodeFront {
         private final long offset;
         private final Reply reply;
         private @Nullable PartitionReader reader;
+        private boolean readsCommitted;
 
         OneRead(Partition partition, long offset, Reply reply) {
             this.partition = partition;
@@ -130,6 +153,7 @@ final class FrontDoor implements NodeFront {
         }
 
         void begin(ReadRequest request) {
+            readsCommitted = request.isolation() == ReadIsolation.COMMITTED;
             reader = partition.read(request, this);
         }
 
@@ -147,8 +171,18 @@ final class FrontDoor implements NodeFront {
             ByteBuffer batches = ByteBuffer.allocate(delivery.sizeBytes());
             delivery.batches().readBytes(batches);
             delivery.batches().release();
-            answer(new ClientAnswer.Records(
-                    batches.flip(), delivery.highWatermark(), delivery.logStartOffset(), delivery.leaderEpoch()));
+            answer(
+                    readsCommitted
+                            ? new ClientAnswer.CommittedRecords(
+                                    batches.flip(),
+                                    delivery.aborted(),
+                                    delivery.lastStableOffset(),
+                                    delivery.leaderEpoch())
+                            : new ClientAnswer.Records(
+                                    batches.flip(),
+                                    delivery.highWatermark(),
+                                    delivery.logStartOffset(),
+                                    delivery.leaderEpoch()));
         }
 
         @Override
@@ -170,15 +204,22 @@ final class FrontDoor implements NodeFront {
 
     @Override
     public void latest(ClientRequest.Latest request, Reply reply) {
-        LogId id = new LogId(request.topicId(), request.partition());
+        end(new LogId(request.topicId(), request.partition()), ReadIsolation.UNCOMMITTED, reply);
+    }
+
+    void end(LogId id, ReadIsolation isolation, Reply reply) {
         HostedReplica replica = replicas.find(id);
         if (replica == null) {
             reply.answer(missing(id));
             return;
         }
-        var unused = replica.partition().end().thenAccept(end -> {
+        var unused = replica.partition().end(isolation).thenAccept(end -> {
             if (end instanceof OffsetAnswer.Found found && node.isAlive()) {
-                node.events().latestServed(node.nodeId(), id, found.leaderEpoch(), found.offset());
+                if (isolation == ReadIsolation.COMMITTED) {
+                    node.events().transactions().stableServed(id, found.leaderEpoch(), found.offset());
+                } else {
+                    node.events().latestServed(node.nodeId(), id, found.leaderEpoch(), found.offset());
+                }
                 reply.answer(new ClientAnswer.LatestOffset(found.offset(), found.leaderEpoch()));
             } else if (end instanceof OffsetAnswer.Refused refused) {
                 reply.answer(NodeErrors.refused(refused.reason(), refused.message()));

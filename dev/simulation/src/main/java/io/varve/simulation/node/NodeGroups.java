@@ -7,18 +7,20 @@ import io.varve.loop.Loop;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.replication.Partition;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The groups of a simulated process: a node's own classes, on a loop in virtual time, seen by the checks. */
+/** The group coordinator of a simulated process, on a loop in virtual time. It passes the node's events on to the transaction coordinator, if there is one. */
 final class NodeGroups {
     private final NodeServices node;
     private final GroupCoordinator coordinator;
     private final InternalTopic topic;
     private final Map<Integer, Integer> epochs = new HashMap<>(); // in which the groups lead, or led last
     private @Nullable Loop loop; // of the groups
+    private @Nullable NodeTransactions transactions;
 
     /** @param image the newest that the process has heard of */
     NodeGroups(NodeServices node, Supplier<MetadataImage> image, Loop.Factory loops) {
@@ -35,6 +37,26 @@ final class NodeGroups {
         return node;
     }
 
+    /** Only runs with transactions have their coordinator, because its loop would shift the random choices of the others. */
+    void attach(NodeTransactions attached) {
+        transactions = attached;
+    }
+
+    NodeTransactions transactions() {
+        return Objects.requireNonNull(transactions);
+    }
+
+    private List<InternalTopic> topics() {
+        return transactions == null ? List.of(topic) : List.of(topic, transactions.topic());
+    }
+
+    void isolated(boolean now) {
+        coordinator.runtime().onIsolated(now);
+        if (transactions != null) {
+            transactions.isolated(now);
+        }
+    }
+
     InternalTopic topic() {
         return topic;
     }
@@ -49,17 +71,17 @@ final class NodeGroups {
     }
 
     void onLeading(Partition partition, int epoch) {
-        topic.onLeading(partition, epoch);
+        topics().forEach(one -> one.onLeading(partition, epoch));
         if (partition.name().startsWith(GroupCoordinator.TOPIC)) {
             Objects.requireNonNull(loop).post(() -> epochs.put(partition.id().partition(), epoch));
         }
     }
 
     void onLeadingEnded(Partition partition, int epoch) {
-        topic.onLeadingEnded(partition, epoch);
+        topics().forEach(one -> one.onLeadingEnded(partition, epoch));
     }
 
     void imageChanged() {
-        topic.imageChanged();
+        topics().forEach(InternalTopic::imageChanged);
     }
 }

@@ -18,6 +18,7 @@ import io.varve.replication.port.Resignation;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.LogId;
+import io.varve.transaction.machine.TransactionSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -140,8 +141,9 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
     void maintain(long nowMillis, SimRandom random) {
         for (HostedReplica each : watch.all()) {
             Partition partition = each.partition();
-            boolean keepsGroups = partition.name().startsWith(GroupCoordinator.TOPIC);
-            if (!keepsGroups && random.nextInt(ONE_IN_TRIM) == 0) {
+            boolean isInternal = partition.name().startsWith(GroupCoordinator.TOPIC)
+                    || partition.name().startsWith(TransactionSettings.TOPIC.name());
+            if (!isInternal && random.nextInt(ONE_IN_TRIM) == 0) {
                 long start = each.log().logStartOffset();
                 long length = Math.max(0, partition.highWatermark() - start);
                 var unused = partition

@@ -2,6 +2,7 @@
 package io.varve.simulation.node;
 
 import io.varve.simulation.check.WorldEvents;
+import io.varve.simulation.engine.FaultPlan;
 import io.varve.simulation.engine.IdealLog;
 import io.varve.simulation.engine.Network;
 import io.varve.simulation.engine.Scheduler;
@@ -11,7 +12,13 @@ import java.util.UUID;
 
 /** What all nodes of a simulated cluster share. */
 public record NodeWorld(
-        Scheduler scheduler, Network network, IdealLog log, SimRandom random, WorldEvents events, Cluster cluster) {
+        Scheduler scheduler,
+        Network network,
+        IdealLog log,
+        SimRandom random,
+        WorldEvents events,
+        Cluster cluster,
+        FaultPlan plan) {
     /** Who is there. */
     public record Cluster(UUID id, List<Integer> nodes, List<Integer> voters) {}
 

@@ -17,6 +17,7 @@ import io.varve.storage.DataDirectory;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
+import io.varve.transaction.machine.TransactionSettings;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -116,6 +117,12 @@ final class ReplicaWatch implements ReplicaProbe {
     public void staging(LogId id, Chunk chunk) {
         staging = new BatchSeen(
                 chunk.baseOffset(), chunk.endOffset(), chunk.leaderEpoch(), BatchId.of(chunk.nioBuffer(), 0));
+        HostedReplica replica = open.get(id);
+        if (chunk.isTransactional()) {
+            events.transactions().staged(staging.batchId(), chunk.nioBuffer());
+        } else if (replica != null && replica.partition().name().startsWith(TransactionSettings.TOPIC.name())) {
+            events.transactions().stagedByCoordinator(staging.batchId(), chunk.nioBuffer());
+        }
     }
 
     @Override

@@ -159,6 +159,9 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
 
     /** Begins to work. */
     void start() {
+        if (world.plan().shape().transactions()) {
+            groups.attach(new NodeTransactions(host, world, this, front, this::openLoop));
+        }
         directory.onOffline(cause -> loop.post("directory offline", this::directoryFailed));
         replicas.watch().tellAllRecovered();
         world.network().listen(host.nodeId(), this::accept);
@@ -170,7 +173,9 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         broker.start();
         every(TICK_NANOS, "tick", this::tick);
         every(CHECKPOINT_NANOS, "checkpoint", this::checkpoint);
-        every(RETENTION_NANOS, "retention", this::maintain);
+        if (world.plan().shape().endNanos() > 0) { // A scripted run has no end, and its records must stay.
+            every(RETENTION_NANOS, "retention", this::maintain);
+        }
         if (host.hasRot()) {
             beginScrub();
         }
@@ -297,7 +302,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     @Override
     public void isolated(boolean now) {
         replicas.loops().isolated(now);
-        groups.coordinator().runtime().onIsolated(now);
+        groups.isolated(now);
     }
 
     @Override

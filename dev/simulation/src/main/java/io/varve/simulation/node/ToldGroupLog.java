@@ -3,6 +3,7 @@ package io.varve.simulation.node;
 
 import io.varve.broker.coordinator.PartitionCoordinatorLog;
 import io.varve.coordinator.CoordinatorLog;
+import io.varve.record.BatchHeader;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Partition;
 import io.varve.simulation.check.BatchId;
@@ -48,7 +49,10 @@ final class ToldGroupLog implements CoordinatorLog {
         byte[] bytes = new byte[batch.remaining()];
         batch.duplicate().get(bytes);
         long batchId = BatchId.of(ByteBuffer.wrap(bytes), 0);
-        node.events().groups().wrote(batchId, ByteBuffer.wrap(bytes));
+        ByteBuffer run = ByteBuffer.wrap(bytes);
+        for (int at = 0; at < bytes.length; at += BatchHeader.sizeInBytes(run, at)) {
+            node.events().groups().wrote(BatchId.of(run, at), run.slice(at, BatchHeader.sizeInBytes(run, at)));
+        }
         log.append(epoch, batch, new Appending() {
             @Override
             public void onAppended(long baseOffset) {

@@ -137,6 +137,11 @@ final class Views implements ClusterView {
         }
 
         @Override
+        public long lastStableOffset() {
+            return hosted.partition().lastStableOffset();
+        }
+
+        @Override
         public long logStartOffset() {
             return hosted.log().logStartOffset();
         }

@@ -82,7 +82,8 @@ public final class World implements FaultTarget {
                 log,
                 random,
                 checker,
-                new NodeWorld.Cluster(new UUID(random.nextLong(), random.nextLong()), nodes, voters));
+                new NodeWorld.Cluster(new UUID(random.nextLong(), random.nextLong()), nodes, voters),
+                plan);
         Map<Integer, NodeProcess> processes = new TreeMap<>();
         for (int node : nodes) {
             NodeProcess process = machine(node);

@@ -89,6 +89,9 @@ final class Shrinker {
         if (best.shape().members() > 0) {
             attempt(best.with(best.shape().withMembers(0)), "no groups");
         }
+        if (best.shape().transactions()) {
+            attempt(best.with(best.shape().withTransactions(false)), "no transactions");
+        }
         Shape shape = best.shape();
         for (int partitions = 1; partitions < shape.partitions(); partitions *= 2) {
             if (attempt(

@@ -47,6 +47,9 @@ public final class SimMain implements Callable<Integer> {
             description = "of groups, in every seed; 0 for four in one seed of four")
     private int members;
 
+    @Option(names = "--transactions", description = "add transactional clients to every seed")
+    private boolean transactions;
+
     @Option(names = "--shrink", description = "look for a smaller schedule that fails, and save it")
     private boolean shrink;
 
@@ -71,7 +74,7 @@ public final class SimMain implements Callable<Integer> {
         if (plan != null) {
             failed = one(FaultPlan.parse(Files.readString(plan)));
         } else if (seed != null) {
-            failed = one(FaultPlanner.plan(seed, Shape.USUAL.withMembers(members)));
+            failed = one(FaultPlanner.plan(seed, shape()));
         } else {
             failed = many();
         }
@@ -80,6 +83,10 @@ public final class SimMain implements Callable<Integer> {
         }
         tell(failed);
         return 1;
+    }
+
+    private Shape shape() {
+        return Shape.USUAL.withMembers(members).withTransactions(transactions);
     }
 
     private Campaign.@Nullable Failed one(FaultPlan of) {
@@ -94,7 +101,7 @@ public final class SimMain implements Callable<Integer> {
     }
 
     private Campaign.@Nullable Failed many() throws InterruptedException {
-        Campaign campaign = new Campaign(world, Shape.USUAL.withMembers(members));
+        Campaign campaign = new Campaign(world, shape());
         Campaign.Failed failed;
         try (CampaignProgress progress = new CampaignProgress(seeds, out)) {
             failed = campaign.run(from, seeds, Math.max(1, threads), progress::show);
@@ -120,8 +127,8 @@ public final class SimMain implements Callable<Integer> {
         }
         out.println("FAILED: seed " + failed.plan().seed() + ", step " + failure.step() + ", " + failure.invariant());
         out.println("  " + failure.text());
-        out.println(
-                "again with: dev/sim --seed " + found.plan().seed() + (members == 0 ? "" : " --members " + members));
+        out.println("again with: dev/sim --seed " + found.plan().seed() + (members == 0 ? "" : " --members " + members)
+                + (transactions ? " --transactions" : ""));
     }
 
     private static String text(Campaign.Failed failed) {

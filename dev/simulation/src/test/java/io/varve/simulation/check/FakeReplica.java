@@ -18,6 +18,7 @@ final class FakeReplica implements ReplicaView {
     int partitionEpoch = -1;
     long epochStart;
     long highWatermark;
+    long firstUnstableOffset = Long.MAX_VALUE;
     long staged;
     long written;
     long flushed;
@@ -73,6 +74,11 @@ final class FakeReplica implements ReplicaView {
     @Override
     public long highWatermark() {
         return highWatermark;
+    }
+
+    @Override
+    public long lastStableOffset() {
+        return Math.min(highWatermark, firstUnstableOffset);
     }
 
     @Override

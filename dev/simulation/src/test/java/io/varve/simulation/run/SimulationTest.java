@@ -54,7 +54,8 @@ class SimulationTest {
     @Tag("slow")
     void shouldKeepWhatOnceFailedWithSomeSeed() throws IOException {
         for (String line : lines("seeds.txt")) {
-            check(FaultPlanner.plan(Long.parseLong(line.split(" ", 2)[0]), Shape.USUAL));
+            FaultPlan plan = FaultPlanner.plan(Long.parseLong(line.split(" ", 2)[0]), Shape.USUAL);
+            check(plan.with(plan.shape().withTransactions(line.endsWith(" transactions"))));
         }
     }
 

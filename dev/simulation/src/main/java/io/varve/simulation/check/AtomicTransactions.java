@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.check;
+
+import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.Uuids;
+import io.varve.proto.coordinator.v1.StoredPartitions;
+import io.varve.proto.coordinator.v1.TransactionRecord;
+import io.varve.proto.v1.TransactionState;
+import io.varve.simulation.check.TransactionTruth.Outcome;
+import io.varve.simulation.check.TransactionTruth.Transaction;
+import io.varve.simulation.check.TransactionTruth.Write;
+import io.varve.storage.LogId;
+import io.varve.transaction.machine.ProducerIdAndEpoch;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transaction has one outcome, which is the coordinator's committed decision (I31), and its producer is told no other (I32). A fenced producer commits
+ * nothing (I35), and the committed transactions of a transformer cover its input exactly once (I37).
+ */
+final class AtomicTransactions extends Invariant {
+    private final TransactionTruth truth;
+    private final Map<Long, Short> initializedEpochs = new HashMap<>(); // by producer id
+    private final Set<Long> sentAfterFencing = new HashSet<>(); // batch ids
+    private final Set<Transaction> ongoing = new HashSet<>();
+    private final Map<LogId, Long> transformedEnds = new HashMap<>(); // by input
+
+    AtomicTransactions(Evidence evidence) {
+        super("I31", evidence);
+        this.truth = evidence.transactions;
+    }
+
+    // ---- producers
+
+    void initialized(ProducerIdAndEpoch producer) {
+        initializedEpochs.merge(producer.id(), producer.epoch(), (a, b) -> a > b ? a : b);
+    }
+
+    private boolean isFenced(Transaction transaction) {
+        return transaction.producer.epoch() < initializedEpochs.getOrDefault(transaction.producer.id(), (short) 0);
+    }
+
+    void writes(Transaction transaction, long batchId) {
+        if (truth.writer(batchId) == null && isFenced(transaction)) {
+            sentAfterFencing.add(batchId);
+        }
+    }
+
+    void offsetsAcknowledged(Transaction transaction) {
+        if (!transaction.hasStoredOffsets && !truth.areOffsetsLost(transaction)) {
+            report("I32", transaction, null, "had its offsets acknowledged, but they are not committed in any log");
+        }
+    }
+
+    void commitAnswered(Transaction transaction, boolean acknowledged) {
+        transaction.isCommitRefused = !acknowledged;
+        if (acknowledged != (transaction.decision == Outcome.COMMITTED)) {
+            report(
+                    "I32",
+                    transaction,
+                    null,
+                    "had its commit " + (acknowledged ? "acknowledged" : "refused") + ", but it is "
+                            + transaction.decision + " in the coordinator's log");
+        }
+    }
+
+    // ---- logs
+
+    @Override
+    void committed(MetadataImage now) {
+        truth.imageCommitted(now, evidence.partitions());
+    }
+
+    @Override
+    void forgiven(PartitionTruth partition) {
+        truth.cut(partition);
+    }
+
+    @Override
+    void advanced(ReplicaMirror leader, ReplicaView view, int fromIndex) {
+        PartitionTruth partition = leader.partition;
+        for (int i = fromIndex; i < partition.committed.size(); i++) {
+            BatchSeen batch = partition.committed.at(i);
+            truth.coordinatorRecords(batch.batchId()).forEach(this::recorded);
+            Transaction writer = truth.writer(batch.batchId());
+            if (writer != null) {
+                stored(partition.id, batch, writer);
+            }
+            truth.committed(partition.id, batch).forEach(write -> ended(partition.id, write, batch));
+        }
+    }
+
+    private void stored(LogId id, BatchSeen batch, Transaction writer) {
+        writer.hasStoredOffsets |= truth.isOffsetsPartition(id);
+        if (sentAfterFencing.contains(batch.batchId())) {
+            report("I35", writer, id, "was fenced before it sent " + batch + ", which is stored");
+        } else if (!writer.partitions.contains(id)) {
+            report("I31", writer, id, "has stored " + batch + ", but its coordinator does not list the partition");
+        }
+    }
+
+    private void ended(LogId id, Write write, BatchSeen marker) {
+        if (write.outcome != write.transaction.decision) {
+            report(
+                    "I31",
+                    write.transaction,
+                    id,
+                    "is " + write.transaction.decision + " in the coordinator's log, but the marker at offset "
+                            + marker.baseOffset() + " says that " + write.batch + " is " + write.outcome);
+        }
+    }
+
+    private void recorded(TransactionRecord record) {
+        if (record.getState() == TransactionState.TRANSACTION_STATE_ONGOING) {
+            Transaction transaction = truth.latest(record.getProducer());
+            if (transaction != null) {
+                opened(transaction, record);
+            }
+        } else if (record.hasDecision()) {
+            Transaction transaction = truth.latest(record.getDecision().getWriter());
+            if (transaction != null && ongoing.remove(transaction) && transaction.decision == Outcome.UNDECIDED) {
+                decided(transaction, record.getDecision().getCommit());
+            }
+        }
+    }
+
+    private void opened(Transaction transaction, TransactionRecord record) {
+        if (transaction.decision != Outcome.UNDECIDED) {
+            transaction.isReopened = !transaction.isV2 && transaction.hasUnansweredRequest; // T8
+            report("I31", transaction, null, "is open again after it was " + transaction.decision);
+        }
+        ongoing.add(transaction);
+        for (StoredPartitions topic : record.getPartitionsList()) {
+            UUID topicId = Uuids.fromBytes(topic.getTopicId());
+            topic.getPartitionsList().forEach(partition -> transaction.partitions.add(new LogId(topicId, partition)));
+        }
+    }
+
+    private void decided(Transaction transaction, boolean commit) {
+        transaction.decision = Outcome.of(commit);
+        if (!commit) {
+            return;
+        }
+        if (!transaction.isCommitRequested) {
+            report("I32", transaction, null, "is committed, but its producer has not asked for that");
+        } else if (transaction.isCommitRefused) {
+            report("I32", transaction, null, "is committed after its commit was finally refused");
+        } else if (isFenced(transaction)) {
+            report("I35", transaction, null, "is committed after its fencing was acknowledged");
+        }
+        TransactionTruth.Input input = transaction.input;
+        if (input != null) {
+            long end = transformedEnds.getOrDefault(input.id(), 0L);
+            transformedEnds.put(input.id(), input.to());
+            if (input.from() != end && !truth.areOffsetsLost(transaction) && !truth.wasDeleted(input.id())) {
+                report(
+                        "I37",
+                        transaction,
+                        input.id(),
+                        "commits the output for the offsets from " + input.from()
+                                + ", but the committed output ends at offset " + end);
+            }
+        }
+    }
+
+    private void report(String invariant, Transaction transaction, @Nullable LogId id, String text) {
+        boolean isLostHere = id != null && !invariant.equals("I37") && truth.isLost(id);
+        if (!truth.isExempt(transaction) && !isLostHere) {
+            evidence.report(invariant, id, transaction + " " + text);
+        }
+    }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.check;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/** A conditional batch is stored at the offset that it expects, and never after a final refusal. */
+final class ConditionsHold extends Invariant {
+    private final Map<Long, Long> expected = new HashMap<>(); // by batch id
+    private final Set<Long> stored = new HashSet<>();
+    private final Set<Long> refused = new HashSet<>();
+
+    ConditionsHold(Evidence evidence) {
+        super("I38", evidence);
+    }
+
+    void expects(long batchId, long endOffset) {
+        expected.put(batchId, endOffset);
+    }
+
+    void conditionRefused(PartitionTruth partition, long batchId) {
+        refused.add(batchId);
+        checkRefusal(partition, batchId);
+    }
+
+    @Override
+    void advanced(ReplicaMirror leader, ReplicaView view, int fromIndex) {
+        for (int i = fromIndex; i < leader.partition.committed.size(); i++) {
+            BatchSeen batch = leader.partition.committed.at(i);
+            Long offset = expected.get(batch.batchId());
+            if (offset != null) {
+                if (offset != batch.baseOffset()) {
+                    fail(leader.id(), "a batch that expects offset " + offset + " is stored at " + batch);
+                }
+                stored.add(batch.batchId());
+                checkRefusal(leader.partition, batch.batchId());
+            }
+        }
+    }
+
+    private void checkRefusal(PartitionTruth partition, long batchId) {
+        if (stored.contains(batchId) && refused.contains(batchId) && !partition.wasForgiven()) {
+            fail(
+                    partition.id,
+                    "the batch that expects offset " + expected.get(batchId)
+                            + " is stored, but its condition was finally refused");
+        }
+    }
+}

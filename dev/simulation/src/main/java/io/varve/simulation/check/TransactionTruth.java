@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.check;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.varve.group.GroupCoordinator;
+import io.varve.group.machine.GroupRecord;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.coordinator.v1.StoredProducer;
+import io.varve.proto.coordinator.v1.TransactionRecord;
+import io.varve.record.BatchHeader;
+import io.varve.record.BatchReader;
+import io.varve.record.LogRecord;
+import io.varve.record.TransactionMarker;
+import io.varve.storage.LogId;
+import io.varve.transaction.machine.ProducerIdAndEpoch;
+import io.varve.transaction.machine.TransactionSettings;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** What producers did in their transactions, and what the committed logs say about them. */
+final class TransactionTruth {
+    private static final int BATCH_BYTES_MAX = 1 << 20;
+
+    enum Outcome {
+        UNDECIDED,
+        COMMITTED,
+        ABORTED;
+
+        static Outcome of(boolean commit) {
+            return commit ? COMMITTED : ABORTED;
+        }
+    }
+
+    /** The input offsets whose output a transaction holds. */
+    record Input(LogId id, long from, long to) {}
+
+    /** One transaction as its producer sees it. */
+    static final class Transaction {
+        final int number;
+        final String id;
+        final ProducerIdAndEpoch producer;
+        final boolean isV2;
+        final boolean beganAfterFaults;
+        /** The partitions that the coordinator's committed records list. */
+        final Set<LogId> partitions = new HashSet<>();
+        /** The outcome in the coordinator's committed records. */
+        Outcome decision = Outcome.UNDECIDED;
+
+        @Nullable
+        Input input;
+
+        boolean hasStoredOffsets;
+        boolean isCommitRequested;
+        boolean isCommitRefused;
+        boolean hasUnansweredRequest;
+        /** Whether a delayed request of a V1 producer has opened it again after its decision (T8). */
+        boolean isReopened;
+
+        Transaction(int number, String id, ProducerIdAndEpoch producer, boolean isV2, boolean beganAfterFaults) {
+            this.number = number;
+            this.id = id;
+            this.producer = producer;
+            this.isV2 = isV2;
+            this.beganAfterFaults = beganAfterFaults;
+        }
+
+        @Override
+        public String toString() {
+            return (isV2 ? "V2" : "V1") + " transaction " + number + " of " + id + " (" + producer + ")";
+        }
+    }
+
+    /** A committed transactional batch. Its outcome is that of its producer's next marker in the same partition. */
+    static final class Write {
+        final BatchSeen batch;
+        final Transaction transaction;
+        Outcome outcome = Outcome.UNDECIDED;
+
+        Write(BatchSeen batch, Transaction transaction) {
+            this.batch = batch;
+            this.transaction = transaction;
+        }
+
+        @Override
+        public String toString() {
+            return "batch " + batch + " of " + transaction;
+        }
+    }
+
+    /** The transactional batches of one partition. */
+    static final class Writes {
+        final Map<Long, Write> byOffset = new HashMap<>();
+        final Map<Long, List<Write>> openByProducer = new TreeMap<>();
+
+        Stream<Write> open() {
+            return openByProducer.values().stream().flatMap(List::stream);
+        }
+    }
+
+    private final List<Transaction> transactions = new ArrayList<>();
+    private final Map<ProducerIdAndEpoch, Transaction> latest = new HashMap<>();
+    private final Map<Long, Transaction> byBatch = new HashMap<>();
+    private final Map<Long, ByteBuffer> bytes = new HashMap<>();
+    private final Map<Long, List<TransactionRecord>> coordinatorBatches = new HashMap<>();
+    private final Map<LogId, Writes> writes = new HashMap<>();
+    private final Set<LogId> everDeleted = new HashSet<>();
+    private final Set<UUID> coordinatorTopics = new HashSet<>();
+    private final Set<UUID> offsetTopics = new HashSet<>();
+    private final Function<LogId, PartitionTruth> partitions;
+
+    TransactionTruth(Function<LogId, PartitionTruth> partitions) {
+        this.partitions = partitions;
+    }
+
+    // ---- transactions
+
+    int begin(String id, ProducerIdAndEpoch producer, boolean isV2, boolean isAfterFaults) {
+        Transaction transaction = new Transaction(transactions.size(), id, producer, isV2, isAfterFaults);
+        transactions.add(transaction);
+        latest.put(producer, transaction);
+        return transaction.number;
+    }
+
+    Transaction transaction(int number) {
+        return transactions.get(number);
+    }
+
+    List<Transaction> transactions() {
+        return transactions;
+    }
+
+    /** Returns the newest transaction with this identity. A V1 producer begins the next one only after the decision. */
+    @Nullable
+    Transaction latest(StoredProducer producer) {
+        return latest.get(new ProducerIdAndEpoch(producer.getId(), (short) producer.getEpoch()));
+    }
+
+    // ---- batches
+
+    void sent(int transaction, long batchId) {
+        byBatch.put(batchId, transaction(transaction));
+    }
+
+    void staged(long batchId, ByteBuffer batch) {
+        if (bytes.containsKey(batchId)) {
+            return;
+        }
+        bytes.put(
+                batchId,
+                ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip());
+        if (!byBatch.containsKey(batchId) && !BatchHeader.isControl(batch, batch.position())) {
+            LogRecord first = BatchReader.of(batch.duplicate(), BATCH_BYTES_MAX).next();
+            if (GroupRecord.of(Objects.requireNonNull(first.key()), first.value())
+                    instanceof GroupRecord.Position position) {
+                String metadata = Objects.requireNonNull(position.stored()).metadata();
+                sent(Integer.parseInt(metadata.substring(0, metadata.indexOf(' '))), batchId);
+            }
+        }
+    }
+
+    void stagedByCoordinator(long batchId, ByteBuffer batch) {
+        coordinatorBatches.computeIfAbsent(batchId, absent -> decode(batch));
+    }
+
+    private static List<TransactionRecord> decode(ByteBuffer batch) {
+        List<TransactionRecord> records = new ArrayList<>();
+        for (BatchReader reader = BatchReader.of(batch.duplicate(), BATCH_BYTES_MAX); reader.hasNext(); ) {
+            ByteBuffer value = reader.next().value();
+            try {
+                if (value != null) {
+                    records.add(TransactionRecord.parseFrom(value));
+                }
+            } catch (InvalidProtocolBufferException e) {
+                throw new IllegalStateException("a coordinator wrote something other than a transaction record", e);
+            }
+        }
+        return records;
+    }
+
+    /** Returns the transaction that wrote this batch, or null. */
+    @Nullable
+    Transaction writer(long batchId) {
+        return byBatch.get(batchId);
+    }
+
+    /** Returns the bytes of a transactional batch or a marker, or null. Their offset is that of the first copy that was staged. */
+    @Nullable
+    ByteBuffer bytes(long batchId) {
+        return bytes.get(batchId);
+    }
+
+    @Nullable
+    TransactionMarker marker(long batchId) {
+        ByteBuffer batch = bytes.get(batchId);
+        return batch == null ? null : TransactionMarker.decode(batch, 0);
+    }
+
+    List<TransactionRecord> coordinatorRecords(long batchId) {
+        return coordinatorBatches.getOrDefault(batchId, List.of());
+    }
+
+    /** Whether this is a marker or a batch of the coordinator's log, which no client sends. */
+    boolean isWrittenByNode(long batchId) {
+        return coordinatorBatches.containsKey(batchId) || marker(batchId) != null;
+    }
+
+    // ---- partitions
+
+    Writes writes(LogId id) {
+        return writes.computeIfAbsent(id, absent -> new Writes());
+    }
+
+    /** Takes the partition's next committed batch, and returns the writes that it ends. */
+    List<Write> committed(LogId id, BatchSeen batch) {
+        Transaction writer = writer(batch.batchId());
+        TransactionMarker marker = marker(batch.batchId());
+        if (writer != null) {
+            Write write = new Write(batch, writer);
+            writes(id).byOffset.put(batch.baseOffset(), write);
+            writes(id)
+                    .openByProducer
+                    .computeIfAbsent(writer.producer.id(), absent -> new ArrayList<>())
+                    .add(write);
+        } else if (marker != null && writes(id).openByProducer.containsKey(marker.producerId())) {
+            List<Write> ended = Objects.requireNonNull(writes(id).openByProducer.remove(marker.producerId()));
+            ended.forEach(write -> write.outcome = Outcome.of(marker.commit()));
+            return ended;
+        }
+        return List.of();
+    }
+
+    /** An unclean election may have cut the partition's committed batches. */
+    void cut(PartitionTruth partition) {
+        writes.remove(partition.id);
+        for (int i = 0; i < partition.committed.size(); i++) {
+            committed(partition.id, partition.committed.at(i));
+        }
+    }
+
+    // ---- exemptions
+
+    void imageCommitted(MetadataImage image, Collection<PartitionTruth> all) {
+        image.topic(TransactionSettings.TOPIC.name()).ifPresent(topic -> coordinatorTopics.add(topic.id()));
+        image.topic(GroupCoordinator.TOPIC).ifPresent(topic -> offsetTopics.add(topic.id()));
+        all.stream().filter(partition -> partition.deleted).forEach(partition -> everDeleted.add(partition.id));
+    }
+
+    /** Whether an unclean recovery has given up committed records of the partition, or its topic was deleted at some time. */
+    boolean isLost(LogId id) {
+        return everDeleted.contains(id) || partitions.apply(id).wasForgiven();
+    }
+
+    boolean wasDeleted(LogId id) {
+        return everDeleted.contains(id);
+    }
+
+    boolean isOffsetsPartition(LogId id) {
+        return offsetTopics.contains(id.topicId());
+    }
+
+    /** Whether the partition that holds the transaction's offsets is lost. */
+    boolean areOffsetsLost(Transaction transaction) {
+        return transaction.partitions.stream().anyMatch(id -> isOffsetsPartition(id) && isLost(id));
+    }
+
+    /** Whether the partition that holds this id's coordinator records is lost. */
+    boolean isCoordinatorLost(String transactionalId) {
+        int shard = TransactionSettings.TOPIC.shardOf(transactionalId);
+        return coordinatorTopics.stream().anyMatch(topic -> isLost(new LogId(topic, shard)));
+    }
+
+    /** Whether atomicity is not promised: after an unclean recovery of the coordinator's log, or in the gap of V1 (T8). */
+    boolean isExempt(Transaction transaction) {
+        return transaction.isReopened || isCoordinatorLost(transaction.id);
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.check;
+
+import io.varve.metadata.image.PartitionImage;
+import io.varve.simulation.check.TransactionTruth.Outcome;
+import io.varve.simulation.check.TransactionTruth.Transaction;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/** Once the faults have ended, every transaction ends, the LSO passes it, and producers commit again (L10). */
+final class TransactionsEnd {
+    private final Evidence evidence;
+    private final TransactionTruth truth;
+    private final Set<String> busyIds = new TreeSet<>();
+
+    TransactionsEnd(Evidence evidence) {
+        this.evidence = evidence;
+        this.truth = evidence.transactions;
+    }
+
+    void expectsProgress(String transactionalId) {
+        busyIds.add(transactionalId);
+    }
+
+    /** Returns a violation for each of the chosen transactions that lacks its decision or a marker. */
+    List<Violation> unfinished(Predicate<Transaction> chosen) {
+        List<Violation> found = new ArrayList<>();
+        Predicate<Transaction> owed = chosen.and(transaction -> !truth.isExempt(transaction));
+        truth.transactions().stream()
+                .filter(one -> one.decision == Outcome.UNDECIDED && !one.partitions.isEmpty())
+                .filter(owed)
+                .forEach(one -> found.add(new Violation("L10", null, one + " is still undecided")));
+        for (PartitionTruth partition : List.copyOf(evidence.partitions())) {
+            truth.writes(partition.id)
+                    .open()
+                    .filter(write -> !truth.isLost(partition.id) && owed.test(write.transaction))
+                    .forEach(write -> found.add(new Violation(
+                            "L10",
+                            partition.id,
+                            write + " has no marker, and the transaction is " + write.transaction.decision)));
+        }
+        return found;
+    }
+
+    /** Returns what is missing at the end of a run. */
+    List<Violation> missing() {
+        List<Violation> found = unfinished(transaction -> true);
+        evidence.partitions().forEach(partition -> checkStableOffset(partition, found));
+        for (String id : busyIds) {
+            boolean hasCommitted = truth.transactions().stream()
+                    .anyMatch(one -> one.id.equals(id) && one.beganAfterFaults && one.decision == Outcome.COMMITTED);
+            if (!hasCommitted && !truth.isCoordinatorLost(id)) {
+                found.add(new Violation("L10", null, id + " has committed nothing since the faults ended"));
+            }
+        }
+        return found;
+    }
+
+    private void checkStableOffset(PartitionTruth partition, List<Violation> found) {
+        PartitionImage image = partition.image;
+        ReplicaView leader =
+                image == null || partition.deleted ? null : evidence.cluster.replica(image.leader(), partition.id);
+        if (leader == null) {
+            return;
+        }
+        long firstOpen = truth.writes(partition.id)
+                .open()
+                .mapToLong(write -> write.batch.baseOffset())
+                .min()
+                .orElse(partition.committed.endOffset());
+        long expected = Math.max(firstOpen, leader.logStartOffset());
+        if (leader.lastStableOffset() != expected) {
+            found.add(new Violation(
+                    "L10",
+                    partition.id,
+                    "the leader's LSO is " + leader.lastStableOffset() + ", but its log says " + expected));
+        }
+    }
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.node;
+
+import io.varve.simulation.engine.NetStream;
+import io.varve.simulation.engine.SimRandom;
+
+/**
+ * Delays single requests of transactions, from clients and from other nodes, so that their retries overtake them. It is active while the faults of a
+ * run last, at a rate that each seed draws.
+ */
+final class RequestLimbo {
+    private static final long MILLI = 1_000_000L;
+    private static final long DELAY_MIN_NANOS = 5 * MILLI;
+    private static final long DELAY_MAX_NANOS = 8_000 * MILLI;
+    private static final int ONE_IN_MIN = 6;
+    private static final int ONE_IN_MAX = 100;
+
+    private final NodeWorld world;
+    private final NodeLoop loop;
+    private final SimRandom random;
+    private final long oneIn;
+
+    RequestLimbo(NodeWorld world, NodeLoop loop, SimRandom random) {
+        this.world = world;
+        this.loop = loop;
+        this.random = random;
+        this.oneIn = world.random().stream("request limbo").logUniform(ONE_IN_MIN, ONE_IN_MAX);
+    }
+
+    /** Runs the request now or later. Half of the delays also close the connection, so that the sender retries at once. */
+    void pass(NetStream stream, Runnable request) {
+        boolean isActive = !world.plan().faults().isEmpty()
+                && world.scheduler().now() < world.plan().shape().faultsEndNanos();
+        if (!isActive || random.nextLong(oneIn) > 0) {
+            loop.run(request);
+            return;
+        }
+        loop.after(random.logUniform(DELAY_MIN_NANOS, DELAY_MAX_NANOS), "request leaves limbo", request);
+        if (random.nextBoolean()) {
+            stream.close();
+        }
+    }
+}
