@@ -209,7 +209,6 @@
           <useManifestOnlyJar>false</useManifestOnlyJar>
           <systemPropertyVariables>
             <varve.sources>${maven.multiModuleProjectDirectory}</varve.sources>
-            <varve.it.fork>${surefire.forkNumber}</varve.it.fork>
           </systemPropertyVariables>
           <environmentVariables>
             <!-- Only images of our own: none of Testcontainers' helpers is pulled. The tests clean up themselves. -->

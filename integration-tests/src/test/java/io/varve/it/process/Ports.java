@@ -4,29 +4,30 @@ package io.varve.it.process;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.util.SplittableRandom;
 
 /**
- * Ports that stay free for a node while it is down: below those that the system gives to connections by itself, and given
- * to nobody else, neither by this process nor by another one of the same build.
+ * Hands out ports that stay free while their node is down. They are below the ephemeral range, and inside a block that no other test process uses:
+ * a process owns a block for as long as it listens on the block's first port.
  */
 public final class Ports {
     private static final int LOWEST = 12_000;
-    private static final int SHARE = Integer.getInteger("varve.it.ports", 5_000);
-    private static final int SHARES = 3;
+    private static final int BLOCKS = 5;
+    private static final int BLOCK_PORTS = 4_000;
 
-    private static final int FIRST = Integer.getInteger(
-            "varve.it.firstPort", LOWEST + SHARE * (Integer.getInteger("varve.it.fork", 1) % SHARES));
+    /** The rest of a block is for the Kafka listeners of local nodes, which are 1,921 above their first port. */
+    private static final int HANDED_OUT_PORTS = 1_900;
 
-    /** Builds side by side begin at different places. */
-    private static int next = FIRST + new SplittableRandom().nextInt(SHARE);
+    private static final ServerSocket CLAIM = claimBlock();
+    private static final int FIRST = CLAIM.getLocalPort() + 1;
+
+    private static int next = FIRST;
 
     private Ports() {}
 
-    /** The first of so many free ports in a row. */
+    /** Returns the first of {@code count} consecutive free ports. */
     public static synchronized int run(int count) {
         while (true) {
-            int base = next + count <= FIRST + SHARE ? next : FIRST;
+            int base = next + count <= FIRST + HANDED_OUT_PORTS ? next : FIRST;
             int taken = base;
             while (taken < base + count && isFree(taken)) {
                 taken++;
@@ -38,11 +39,29 @@ public final class Ports {
         }
     }
 
+    /** Listens on the first port of a block that has no owner. */
+    private static ServerSocket claimBlock() {
+        IllegalStateException failure = new IllegalStateException(
+                "all " + BLOCKS + " blocks of test ports have an owner; run fewer builds at the same time");
+        for (int block = 0; block < BLOCKS; block++) {
+            try {
+                return listen(LOWEST + block * BLOCK_PORTS);
+            } catch (IOException e) {
+                failure.addSuppressed(e);
+            }
+        }
+        throw failure;
+    }
+
     private static boolean isFree(int port) {
-        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+        try (ServerSocket socket = listen(port)) {
             return socket.isBound();
         } catch (IOException e) {
             return false;
         }
+    }
+
+    private static ServerSocket listen(int port) throws IOException {
+        return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
     }
 }
