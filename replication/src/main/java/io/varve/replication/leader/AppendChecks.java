@@ -11,10 +11,11 @@ import io.varve.replication.ReplicaSettings;
 import io.varve.replication.TimestampBounds;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.SequenceVerdict;
+import io.varve.replication.producer.Transaction;
 import io.varve.storage.Chunk;
 import org.jspecify.annotations.Nullable;
 
-/** The checks of an append that do not depend on transactions. <i>Confined to the partition loop.</i> */
+/** The checks of an append that need no answer from a coordinator. <i>Confined to the partition loop.</i> */
 final class AppendChecks {
     private final LedEpoch epoch;
     private final InFlight uncommitted;
@@ -108,6 +109,16 @@ final class AppendChecks {
         return hasNoSequence || resumes
                 ? SequenceVerdict.NEXT
                 : producers.check(chunk.producerId(), chunk.producerEpoch(), chunk.baseSequence(), chunk.recordCount());
+    }
+
+    /**
+     * Whether only the coordinator can tell if a batch with a wrong sequence is from a fenced producer. Such a producer must learn that it is fenced,
+     * because it would try to recover from an error about its sequence.
+     */
+    static boolean mayBeFenced(Chunk chunk, SequenceVerdict.Refused refused, ProducerStates producers) {
+        Transaction open = producers.openTransaction(chunk.producerId());
+        return refused.reason() != RejectReason.INVALID_PRODUCER_EPOCH
+                && (open == null || open.producerEpoch() != chunk.producerEpoch());
     }
 
     /** Answers a conditional append whose expected offset is not the log end offset (T25), and releases its chunk. */

@@ -228,7 +228,12 @@ public final class Leader {
         } else if (admission == null && append.coordinatorCheck() != null && held().takeIfBehind(append)) { // T10
             return null;
         } else if (verdict instanceof SequenceVerdict.Refused refused) {
-            append.reject(refused.reason(), says(refused.message()));
+            CoordinatorCheck check = admission == null ? append.coordinatorCheck() : null;
+            if (check != null && AppendChecks.mayBeFenced(chunk, refused, producers)) { // T10
+                held().hold(append, check);
+            } else {
+                append.reject(refused.reason(), says(refused.message()));
+            }
         } else {
             return appendNext(append, admission);
         }

@@ -105,6 +105,29 @@ class LeaderTransactionsTest {
     }
 
     @Test
+    void shouldTellAFencedProducerSoWhateverItsSequenceIs() { // T10
+        List<AppendResult> unknown = write(0, 5);
+        refuse(RejectReason.PRODUCER_FENCED);
+        marker(0, 4, 101);
+        List<AppendResult> newEpoch = write(1, 5);
+        refuse(RejectReason.PRODUCER_FENCED);
+        assertThat(List.of(reason(unknown), reason(newEpoch))).containsOnly(RejectReason.PRODUCER_FENCED);
+    }
+
+    @Test
+    void shouldRefuseAnAdmittedBatchWithAWrongSequenceAndStoreTheRightOneBehindIt() { // T10, P40
+        List<AppendResult> early = write(0, 1);
+        List<AppendResult> first = write(0, 0);
+        admit(POSITION);
+        admit(POSITION);
+        List<AppendResult> gap = write(0, 5);
+        commit();
+        assertThat(reason(early)).isEqualTo(RejectReason.UNKNOWN_PRODUCER_ID);
+        assertThat(offset(first)).isZero();
+        assertThat(reason(gap)).isEqualTo(RejectReason.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    }
+
+    @Test
     void shouldStoreARetryOfAHeldBatchOnce() {
         List<AppendResult> original = write(0, 0);
         List<AppendResult> retry = write(0, 0);
@@ -210,7 +233,7 @@ class LeaderTransactionsTest {
         open(0, 1);
         marker(1, 4, 103);
         assertThat(reason(write(0, 2))).isEqualTo(RejectReason.INVALID_PRODUCER_EPOCH);
-        assertThat(reason(write(1, 2))).isEqualTo(RejectReason.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertThat(reason(open(1, 2))).isEqualTo(RejectReason.OUT_OF_ORDER_SEQUENCE_NUMBER);
         open(1, 0);
         assertThat(log.chunks).hasSize(5);
     }
@@ -218,7 +241,7 @@ class LeaderTransactionsTest {
     @Test
     void shouldLetAProducerResumeItsSequenceWhereOnlyItsMarkerIsKnown() { // P40
         marker(0, 4, 99);
-        assertThat(reason(write(0, 40))).isEqualTo(RejectReason.UNKNOWN_PRODUCER_ID);
+        assertThat(reason(open(0, 40))).isEqualTo(RejectReason.UNKNOWN_PRODUCER_ID);
         leader.append(
                 new Append(
                         transactional(ID, 0, 40, 1),
@@ -361,9 +384,10 @@ class LeaderTransactionsTest {
         return append(transactional(ID, producerEpoch, sequence, 1), Append.ANY_OFFSET);
     }
 
-    private void open(int producerEpoch, int sequence) {
-        write(producerEpoch, sequence);
+    private List<AppendResult> open(int producerEpoch, int sequence) {
+        List<AppendResult> results = write(producerEpoch, sequence);
         admit(POSITION);
+        return results;
     }
 
     private List<AppendResult> append(Chunk chunk, long expectedEndOffset) {

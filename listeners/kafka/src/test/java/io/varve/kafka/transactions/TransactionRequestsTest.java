@@ -132,6 +132,13 @@ class TransactionRequestsTest {
     }
 
     @Test
+    void shouldRefuseAFirstBatchWithALaterSequenceAsKafkaDoes() throws IOException {
+        assertThat(write(12, 5)).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        init();
+        assertThat(write(12, 5)).as("after fencing").isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
+    }
+
+    @Test
     void shouldTellAFencedProducerSoInACodeThatItsVersionKnows() throws IOException {
         init();
 
