@@ -24,6 +24,7 @@ final class TransactionCases extends Cases {
             writes(prefix, topic(isV2 ? "txn-writes-2" : "txn-writes-1"), isV2);
             fencing(prefix, topic(isV2 ? "txn-fenced-2" : "txn-fenced-1"), isV2);
             offsets(prefix, topic, isV2);
+            refusedOffsets(prefix, topic, isV2);
             timeout(prefix, slow, timedOut.get(isV2 ? 1 : 0));
         }
     }
@@ -49,7 +50,7 @@ final class TransactionCases extends Cases {
         for (int version : List.of(0, 2, 5)) {
             say("txn init, version " + version, () -> unused(false).init(version, 60_000));
         }
-        for (int timeout : List.of(0, 900_000, 3_600_000, 3_600_001)) {
+        for (int timeout : List.of(-1, 0, 900_000, 3_600_000, 3_600_001)) {
             say("txn init with timeout " + timeout, () -> unused(false).init(5, timeout));
         }
         TransactionalProducer first = initialized(false);
@@ -118,6 +119,9 @@ final class TransactionCases extends Cases {
             say(prefix + "write without an add, version 7", () -> producer.produce(7, topic, "a"));
             say(prefix + "write without an add", () -> producer.produce(topic, "a"));
         }
+        TransactionalProducer ahead = initialized(isV2);
+        ahead.sequence = 5;
+        say(prefix + "first write at a later sequence", () -> ahead.write(topic("txn-ahead-" + isV2), "a"));
         TransactionalProducer retry = producer.copy();
         producer.write(topic, "a");
         say(prefix + "write repeated", () -> retry.produce(topic, "a"));
@@ -136,6 +140,7 @@ final class TransactionCases extends Cases {
         say(prefix + "second instance in an open transaction", new TransactionalProducer(wire, old.id, isV2)::init);
         say(prefix + "fenced write", () -> old.produce(topic, "b"));
         say(prefix + "fenced write to a new partition", () -> old.produceFirst(topic("txn-new-" + isV2)));
+        say(prefix + "fenced write to a new partition, at a later sequence", () -> old.produce(topic("txn-later-" + isV2), "b"));
         say(prefix + "fenced offset commit", () -> old.commitOffset(RUN + "fenced", topic, 1));
         say(prefix + "fenced commit", () -> old.end(true));
         say(prefix + "fenced abort", () -> old.end(false));
@@ -153,6 +158,7 @@ final class TransactionCases extends Cases {
         TransactionalProducer producer = initialized(isV2);
         if (!isV2) {
             say(prefix + "offset commit without an add", () -> producer.commitOffset(group, topic, 1));
+            say(prefix + "offset commit without an add, version 4", () -> producer.commitOffset(4, group, topic, 1, request -> {}));
         }
         for (boolean commit : List.of(true, false)) {
             String outcome = prefix + "offsets to " + (commit ? "commit" : "abort");
@@ -167,6 +173,26 @@ final class TransactionCases extends Cases {
         }
     }
 
+    private void refusedOffsets(String prefix, String topic, boolean isV2) throws Exception {
+        String group = RUN + "txn-refused-" + isV2;
+        int version = isV2 ? 5 : 3;
+        TransactionalProducer producer = initialized(isV2);
+        if (!isV2) {
+            producer.addOffsets(3, group);
+        }
+        producer.commitOffset(group, topic, 1);
+        say(prefix + "offset of an unknown topic", () -> producer.commitOffset(group, RUN + "none", 1));
+        say(prefix + "offset of an unknown member", () ->
+                producer.commitOffset(version, group, topic, 2, request -> request.setMemberId("stranger").setGenerationId(1)));
+        say(prefix + "offset of an unknown generation", () ->
+                producer.commitOffset(version, group, topic, 2, request -> request.setGenerationId(1)));
+        say(prefix + "offset with too much metadata", () -> producer.commitOffset(version, group, topic, 2, request ->
+                request.topics().get(0).partitions().get(0).setCommittedMetadata("m".repeat(5000))));
+        say(prefix + "offset for an unknown id", () -> initialized(isV2).copy(RUN + "unknown-offset").commitOffset(group, topic, 2));
+        say(prefix + "commit after refused offsets", () -> producer.end(true));
+        say(prefix + "offset after refused offsets", () -> committed(group, topic, true));
+    }
+
     private String committed(String group, String topic, boolean requireStable) throws Exception {
         var request = new OffsetFetchRequestData()
                 .setGroupId(group)
@@ -179,6 +205,7 @@ final class TransactionCases extends Cases {
         say(prefix + "timed out, state", () -> producer.awaitState("CompleteAbort"));
         say(prefix + "timed out, write", () -> producer.produce(topic, "a"));
         say(prefix + "timed out, write to a new partition", () -> producer.produceFirst(RUN + "txn-add"));
+        say(prefix + "timed out, write to a new partition at a later sequence", () -> producer.produce(RUN + "txn-add", "b"));
         say(prefix + "timed out, add", () -> producer.add(3, topic));
         say(prefix + "timed out, offset commit", () -> producer.commitOffset(RUN + "late", topic, 1));
         say(prefix + "timed out, commit", () -> producer.copy().end(true));

@@ -2,6 +2,7 @@
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
@@ -123,7 +124,7 @@ final class TransactionalProducer {
         if (response.contains("NONE")) {
             sequence += values.length;
         }
-        return response.replaceAll("logAppendTimeMs=\\w+", "logAppendTimeMs=-1");
+        return response;
     }
 
     /** Sends the first batch for a partition that the producer has not written to. */
@@ -134,6 +135,11 @@ final class TransactionalProducer {
     }
 
     String commitOffset(String group, String topic, long offset) throws Exception {
+        return commitOffset(isV2 ? 5 : 3, group, topic, offset, request -> {});
+    }
+
+    String commitOffset(int version, String group, String topic, long offset, Consumer<TxnOffsetCommitRequestData> change)
+            throws Exception {
         var partition = new TxnOffsetCommitRequestPartition().setCommittedOffset(offset);
         var request = new TxnOffsetCommitRequestData()
                 .setTransactionalId(id)
@@ -141,7 +147,8 @@ final class TransactionalProducer {
                 .setProducerEpoch(epoch)
                 .setGroupId(group)
                 .setTopics(List.of(new TxnOffsetCommitRequestTopic().setName(topic).setPartitions(List.of(partition))));
-        return wire.askCoordinator(group, isV2 ? 5 : 3, request);
+        change.accept(request);
+        return wire.askCoordinator(group, version, request);
     }
 
     String end(boolean commit) throws Exception {

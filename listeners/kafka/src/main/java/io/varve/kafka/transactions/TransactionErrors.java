@@ -61,7 +61,9 @@ public final class TransactionErrors {
                         : Errors.INVALID_TXN_STATE;
             // In V2, Kafka too requires a first sequence of 0, and reports it with this code.
             case ERROR_REASON_UNKNOWN_PRODUCER_ID ->
-                produceVersion >= FIRST_PRODUCE_OF_V2 ? Errors.OUT_OF_ORDER_SEQUENCE_NUMBER : Errors.UNKNOWN_PRODUCER_ID;
+                produceVersion >= FIRST_PRODUCE_OF_V2
+                        ? Errors.OUT_OF_ORDER_SEQUENCE_NUMBER
+                        : Errors.UNKNOWN_PRODUCER_ID;
             // Every client retries NOT_ENOUGH_REPLICAS, and does not refresh its metadata for it.
             case ERROR_REASON_CONCURRENT_TRANSACTIONS ->
                 produceVersion >= FIRST_PRODUCE_OF_V2 ? Errors.CONCURRENT_TRANSACTIONS : Errors.NOT_ENOUGH_REPLICAS;
