@@ -77,10 +77,13 @@ final class GroupRewrite implements AutoCloseable {
     }
 
     private void rewriteMarker(ByteBuffer batch, int at, boolean last) throws IOException {
-        ByteBuffer marker = rules.markers.rewrite(batch, at, last, rules.nowMillis);
+        // T20: a marker can outlast later ones. The horizon must rise even then, because a leader restarts the copy of
+        // a follower that it has reset only if the horizon changes.
+        long horizon = Math.max(BatchHeader.nextOffset(batch, at), rules.mark.tombstoneHorizon() + 1);
+        ByteBuffer marker = rules.markers.rewrite(batch, at, last, horizon <= rules.endOffset, rules.nowMillis);
         markersChanged |= marker == null || BatchHeader.crc(marker, 0) != BatchHeader.crc(batch, at);
         if (marker == null) {
-            removedTombstonesEnd = BatchHeader.nextOffset(batch, at); // T20
+            removedTombstonesEnd = Math.max(removedTombstonesEnd, horizon);
             writer.addEmpty(batch, at);
         } else {
             writer.add(marker, 0);
@@ -133,7 +136,7 @@ final class GroupRewrite implements AutoCloseable {
         boolean done =
                 !superseded && record.isTombstone() && rules.mark.mayGo(offset, rules.nowMillis, rules.retention);
         if (done) {
-            removedTombstonesEnd = offset + 1;
+            removedTombstonesEnd = Math.max(removedTombstonesEnd, offset + 1);
         }
         if (superseded || done) {
             removed++;
@@ -183,7 +186,7 @@ final class GroupRewrite implements AutoCloseable {
         return withoutKey;
     }
 
-    /** Returns the offset after the highest removed tombstone or marker, or 0 if none was removed. */
+    /** Returns the tombstone horizon that the removed tombstones and markers need, or 0 if none was removed. */
     long removedTombstonesEnd() {
         return removedTombstonesEnd;
     }

@@ -38,9 +38,13 @@ final class MarkerExpiry {
         }
     }
 
-    /** Returns the batch that takes the marker's place, from index 0, or null if the marker is removed. */
+    /**
+     * Returns the batch that takes the marker's place, from index 0, or null if the marker is removed.
+     *
+     * @param mayRemove false if the marker must wait for a pass that reaches further, whatever the time
+     */
     @Nullable
-    ByteBuffer rewrite(ByteBuffer batch, int at, boolean lastOfProducer, long nowMillis) {
+    ByteBuffer rewrite(ByteBuffer batch, int at, boolean lastOfProducer, boolean mayRemove, long nowMillis) {
         ByteBuffer unchanged = batch.slice(at, BatchHeader.sizeInBytes(batch, at));
         Boolean remain = recordsRemain.remove(BatchHeader.producerId(batch, at));
         if (lastOfProducer || Boolean.TRUE.equals(remain)) {
@@ -55,7 +59,7 @@ final class MarkerExpiry {
         }
         // A replay relies on the second condition: it ignores the open transactions of a snapshot below that offset.
         if (nowMillis >= horizonMillis && BatchHeader.baseOffset(batch, at) < compactedEndOffset) {
-            return null;
+            return mayRemove ? null : unchanged;
         }
         latestHorizonMillis = Math.max(latestHorizonMillis, horizonMillis);
         return unchanged;
