@@ -3,8 +3,8 @@ package io.varve.group;
 
 import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.core.Reply;
-import io.varve.coordinator.core.Step;
 import io.varve.group.machine.KafkaGroups;
+import io.varve.group.machine.KafkaTransactionalOffsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,10 +57,11 @@ final class StableReads {
             runtime.readNow(
                     shard,
                     (groups, committedOffset) -> {
-                        // Kafka's consumers always ask for stable offsets. Without transactions they do not wait for
-                        // the log.
-                        boolean isSettled = groups.producers().isSettled(committedOffset);
-                        return new Found<>(query.apply(groups, isSettled ? committedOffset : NEWEST), isSettled);
+                        // Kafka's Java consumer always asks for stable offsets, so a cluster without transactions
+                        // answers it without a write.
+                        boolean needsWrite = KafkaTransactionalOffsets.areInUse(groups)
+                                || !groups.producers().isSettled(committedOffset);
+                        return new Found<>(query.apply(groups, needsWrite ? NEWEST : committedOffset), needsWrite);
                     },
                     Reply.of(found -> take(found, mayWait), error -> {
                         waiting.get(shard).remove(this);
@@ -74,13 +75,14 @@ final class StableReads {
                 return;
             }
             waiting.get(shard).remove(this);
-            if (found.isCommitted) {
+            if (found.needsWrite) {
+                // I37: a successor may have committed later offsets. The write also commits all that the query has seen.
+                runtime.writeNow(shard, groups -> KafkaTransactionalOffsets.confirmLeadership(found.result), reply);
+            } else {
                 reply.answered(found.result);
-            } else { // An empty step is answered when all that the query has seen is committed.
-                runtime.writeNow(shard, groups -> Step.of(List.of(), found.result), reply);
             }
         }
     }
 
-    private record Found<A>(A result, boolean isCommitted) {}
+    private record Found<A>(A result, boolean needsWrite) {}
 }

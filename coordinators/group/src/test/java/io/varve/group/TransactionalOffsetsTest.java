@@ -24,6 +24,7 @@ import io.varve.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -275,9 +276,43 @@ class TransactionalOffsetsTest {
     }
 
     @Test
-    void shouldNotMakeAStableFetchWaitForTheLogWithoutTransactions() {
-        open(PRODUCER, 0, 10);
-        end(PRODUCER, 1, true);
+    void shouldNotAnswerAStableFetchOnACoordinatorThatHasBeenReplaced() { // I37
+        createTopics("orders", "__transactions");
+        settled(groups.commit(GroupClient.NODE, request(10).build()));
+        log.isHolding = true; // The followers have a new leader, where a transaction may have committed offset 20.
+
+        var fetch = stable();
+        loop.advance(StableReads.TIMEOUT.toMillis());
+        assertThat(fetch).isNotDone();
+        assertThat(committed()).as("a plain fetch does not wait").isEqualTo(10);
+
+        groups.runtime().onLeadingEnded(SHARD, leaderEpoch);
+        assertThat(refusal(fetch)).isEqualTo("NOT_COORDINATOR");
+    }
+
+    @Test
+    void shouldNotTakeAWriteFromBeforeAStableFetchAsProofOfLeadership() {
+        createTopics("orders", "__transactions");
+        log.isHolding = true;
+        settled(groups.commit(GroupClient.NODE, request(10).build()));
+        var fetches = List.of(stable(), stable(), stable());
+        log.release();
+        log.isHolding = true;
+        loop.runUntilIdle();
+        assertThat(fetches).noneMatch(CompletableFuture::isDone);
+
+        log.release();
+        loop.runUntilIdle();
+        assertThat(fetches).allMatch(one -> one.isDone() && !one.isCompletedExceptionally());
+        assertThat(log.writes).as("the fetches share one write").isEqualTo(2);
+        lead();
+        assertThat(committed()).isEqualTo(10);
+        assertThat(settled(groups.list(SHARD)).join()).hasSize(1);
+    }
+
+    @Test
+    void shouldNotMakeAStableFetchWaitForTheLogInAClusterWithoutTransactions() {
+        settled(groups.commit(GroupClient.NODE, request(10).build()));
         log.isHolding = true;
         settled(groups.commit(GroupClient.NODE, request(30).build()));
 
@@ -369,9 +404,19 @@ class TransactionalOffsetsTest {
     }
 
     private void createOrders() {
-        var orders = new TopicsView.Topic(new UUID(1, ++topicsVersion), "orders", 1, false);
-        groups.runtime()
-                .topicsChanged(new TopicsView(topicsVersion, Map.of(orders.id(), orders), Map.of("orders", orders)));
+        createTopics("orders");
+    }
+
+    /** Replaces all topics with new ones. */
+    private void createTopics(String... names) {
+        Map<UUID, TopicsView.Topic> byId = new HashMap<>();
+        Map<String, TopicsView.Topic> byName = new HashMap<>();
+        for (String name : names) {
+            var topic = new TopicsView.Topic(new UUID(1, ++topicsVersion), name, 1, name.startsWith("__"));
+            byId.put(topic.id(), topic);
+            byName.put(name, topic);
+        }
+        groups.runtime().topicsChanged(new TopicsView(topicsVersion, byId, byName));
         loop.runUntilIdle();
     }
 

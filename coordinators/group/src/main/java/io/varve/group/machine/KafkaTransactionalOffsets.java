@@ -27,12 +27,29 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.group.GroupCoordinatorRecordHelpers;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
 /** Commits offsets in a transaction, in the classes of Kafka's protocol (T22). Stateless. */
 public final class KafkaTransactionalOffsets {
+    private static final String TRANSACTIONS_TOPIC = "__transactions";
+
+    /** The tombstone of an offset that cannot exist, which every release and every reader of the topic can parse. */
+    private static final List<KafkaEntry> NO_CHANGE =
+            List.of(new KafkaEntry(GroupCoordinatorRecordHelpers.newOffsetCommitTombstoneRecord("", "", -1)));
+
     private KafkaTransactionalOffsets() {}
+
+    /** Returns whether a producer has ever asked this cluster for a transaction coordinator, which creates their topic. */
+    public static boolean areInUse(KafkaGroups groups) {
+        return groups.topics().topic(TRANSACTIONS_TOPIC) != null;
+    }
+
+    /** Returns a step that changes nothing, but has a record, which a deposed coordinator cannot commit. */
+    public static <A> Step<A> confirmLeadership(A answer) {
+        return Step.of(NO_CHANGE, answer);
+    }
 
     /** The producer must have been admitted (T10). A refusal is part of the answer. */
     public static Function<KafkaGroups, Step<TxnOffsetCommitResponseData>> commit(
