@@ -57,9 +57,10 @@ class CompactedReplicasTest {
     @MethodSource("seeds")
     void shouldReadTheSameFromAReplicaThatMissedMarkersWhichWereThenRemoved(long seed) throws Exception {
         random = new Random(new Random(seed).nextLong());
-        start(3, List.of(0, 2048, CACHED).get(random.nextInt(3)));
-        // A removed tombstone resets the follower too, and would hide a marker that does not.
-        boolean hasTombstones = random.nextInt(3) == 0;
+        // A full tail cache still has the removed markers, and a removed tombstone resets the follower too. Most seeds
+        // have neither, so that they depend on the horizon of the markers.
+        start(3, seed % 5 == 0 ? CACHED : random.nextInt(2) * 512);
+        boolean hasTombstones = seed % 4 == 0;
         runTraffic(hasTombstones);
         history.send(COMMITTING, "replaced=committed", "deleted=committed");
         history.send(ABORTING, "k0=aborted", "other=aborted");
@@ -150,8 +151,8 @@ class CompactedReplicasTest {
             replicas.awaitReplication();
             replicas.elect(node);
         } else { // The second pass drops the ranges.
-            node.compact(nowMillis + RETENTION_MILLIS);
             history.send(PLAIN, "other=committed");
+            replicas.awaitReplication();
             node.compact(nowMillis + RETENTION_MILLIS);
         }
 

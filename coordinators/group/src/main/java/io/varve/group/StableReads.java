@@ -76,7 +76,8 @@ final class StableReads {
             }
             waiting.get(shard).remove(this);
             if (found.needsWrite) {
-                // I37: a successor may have committed later offsets. The write also commits all that the query has seen.
+                // I37: a successor may have committed later offsets. The write also commits all that the query has
+                // seen.
                 runtime.writeNow(shard, groups -> KafkaTransactionalOffsets.confirmLeadership(found.result), reply);
             } else {
                 reply.answered(found.result);
