@@ -26,6 +26,7 @@ public final class FakeCluster implements AutoCloseable {
     private final Map<Integer, Integer> ports = new TreeMap<>();
     private final Map<String, FakeTopic> topics = new LinkedHashMap<>();
     private final FakeCoordinator coordinator = new FakeCoordinator(this);
+    private final FakeTransactions transactions = new FakeTransactions(this);
     private long index = 1;
 
     /** Nodes 1 to {@code count}. */
@@ -44,6 +45,10 @@ public final class FakeCluster implements AutoCloseable {
             port = ports.getOrDefault(id, 0);
         }
         return FakeNode.start(this, id, port);
+    }
+
+    public FakeTransactions transactions() {
+        return transactions;
     }
 
     void joined(FakeNode node) {

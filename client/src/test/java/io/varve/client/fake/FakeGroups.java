@@ -115,7 +115,12 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                         .setLeaderEpoch(o.getLeaderEpoch())
                         .setMetadata(o.getMetadata())
                         .build();
-                group.offsets.put(new TopicPartition(o.getTopic(), o.getPartition()), stored);
+                Runnable change = () -> group.offsets.put(new TopicPartition(o.getTopic(), o.getPartition()), stored);
+                if (request.getTransactionalId().isEmpty()) {
+                    change.run();
+                } else {
+                    node.cluster.transactions().onCommit(request.getProducerId(), request.getProducerEpoch(), change);
+                }
                 response.addResults(stored);
             });
             answer.onNext(response.build());

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.client.fake;
+
+import io.grpc.stub.StreamObserver;
+import io.varve.proto.v1.EndTransactionRequest;
+import io.varve.proto.v1.EndTransactionResponse;
+import io.varve.proto.v1.InitTransactionsRequest;
+import io.varve.proto.v1.InitTransactionsResponse;
+import io.varve.proto.v1.TransactionServiceGrpc;
+import io.varve.record.BatchReader;
+import io.varve.record.LogRecord;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** The transaction coordinator of a fake cluster. It fences nobody and writes no markers. All state is guarded by the cluster. */
+public final class FakeTransactions extends TransactionServiceGrpc.TransactionServiceImplBase {
+    private record Identity(long producerId, int epoch) {}
+
+    private final FakeCluster cluster;
+    private final Map<Identity, List<Runnable>> pending = new HashMap<>();
+    private final Set<Identity> committed = new HashSet<>();
+    private long nextProducerId = 1_000_000;
+
+    FakeTransactions(FakeCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    /** Returns the values that committed transactions have written to a partition. */
+    public List<String> committedValues(String topic, int partition) {
+        synchronized (cluster) {
+            FakeLog log = Objects.requireNonNull(cluster.topic(topic)).log(partition);
+            List<String> values = new ArrayList<>();
+            for (int i = 0; i < log.batchCount(); i++) {
+                BatchReader batch = BatchReader.of(ByteBuffer.wrap(log.batch(i)), 1 << 20);
+                while (batch.hasNext()) {
+                    LogRecord record = batch.next();
+                    if (committed.contains(new Identity(batch.producerId(), batch.producerEpoch()))) {
+                        values.add(StandardCharsets.UTF_8.decode(record.value()).toString());
+                    }
+                }
+            }
+            return values;
+        }
+    }
+
+    /** The caller holds the cluster's lock. */
+    void onCommit(long producerId, int epoch, Runnable change) {
+        pending.computeIfAbsent(new Identity(producerId, epoch), identity -> new ArrayList<>())
+                .add(change);
+    }
+
+    @Override
+    public void initTransactions(InitTransactionsRequest request, StreamObserver<InitTransactionsResponse> answer) {
+        synchronized (cluster) {
+            answer.onNext(InitTransactionsResponse.newBuilder()
+                    .setProducerId(nextProducerId++)
+                    .build());
+            answer.onCompleted();
+        }
+    }
+
+    @Override
+    public void endTransaction(EndTransactionRequest request, StreamObserver<EndTransactionResponse> answer) {
+        synchronized (cluster) {
+            Identity identity = new Identity(request.getProducerId(), request.getProducerEpoch());
+            if (request.getCommit() && committed.add(identity)) {
+                pending.getOrDefault(identity, List.of()).forEach(Runnable::run);
+            }
+            answer.onNext(EndTransactionResponse.newBuilder()
+                    .setProducerId(identity.producerId())
+                    .setProducerEpoch(identity.epoch() + 1)
+                    .build());
+            answer.onCompleted();
+        }
+    }
+}
