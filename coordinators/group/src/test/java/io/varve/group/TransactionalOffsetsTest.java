@@ -2,58 +2,29 @@
 package io.varve.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 
-import io.varve.coordinator.ManualLoop;
 import io.varve.coordinator.core.CoordinatorException;
-import io.varve.coordinator.core.Done;
-import io.varve.coordinator.core.TopicsView;
-import io.varve.proto.ErrorReasons;
-import io.varve.proto.v1.CommitOffsetsRequest;
-import io.varve.proto.v1.CommitOffsetsResponse;
+import io.varve.group.machine.KafkaCaller;
+import io.varve.group.machine.KafkaTransactionalOffsets;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GroupPartitions;
 import io.varve.proto.v1.GroupSubscription;
 import io.varve.proto.v1.HeartbeatRequest;
-import io.varve.proto.v1.OffsetToCommit;
-import io.varve.proto.v1.PartitionName;
 import io.varve.record.BatchHeader;
 import io.varve.record.CoordinatorPosition;
-import io.varve.record.TransactionMarker;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import org.junit.jupiter.api.BeforeEach;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** Offsets in transactions (T10 to T12, T14, T21, T22), on one thread. The test plays the transaction coordinator. */
-class TransactionalOffsetsTest {
-    private static final String GROUP = "billing";
-    private static final int SHARD = GroupSettings.partitionOf(GROUP);
-    private static final long PRODUCER = 7;
-
-    private final ManualLoop loop = new ManualLoop();
-    private final MemoryLog log = new MemoryLog();
-    private final GroupCoordinator groups = new GroupCoordinator(GroupSettings.DEFAULT, loop, (doing, cause) -> {
-        throw new AssertionError(doing, cause);
-    });
-    private final Deque<CompletableFuture<CoordinatorPosition>> questions = new ArrayDeque<>();
-    private int leaderEpoch;
-    private int topicsVersion;
-
-    @BeforeEach
-    void start() {
-        createOrders();
-        lead();
-    }
-
+/** Offsets in transactions (T10 to T12, T14, T21, T22). */
+class TransactionalOffsetsTest extends OffsetsFixture {
     @Test
     void shouldApplyOffsetsOnlyWhenTheirTransactionCommits() {
         open(PRODUCER, 0, 10);
@@ -238,90 +209,6 @@ class TransactionalOffsetsTest {
     }
 
     @Test
-    void shouldAnswerAStableFetchWhenTheMarkerIsCommitted() {
-        open(PRODUCER, 0, 10);
-        var fetch = stable();
-        log.isHolding = true;
-        end(PRODUCER, 1, true);
-        assertThat(fetch).isNotDone();
-
-        log.release();
-        loop.runUntilIdle();
-        assertThat(fetch.getNow(List.of()))
-                .extracting(CommittedOffset::getOffset)
-                .containsExactly(10L);
-    }
-
-    @Test
-    void shouldReportAnUnstableOffsetAfterASecondAlsoOnANewLeader() {
-        open(PRODUCER, 0, 10);
-        lead();
-        var fetch = stable();
-        loop.advance(StableReads.TIMEOUT.toMillis() - 1);
-        assertThat(fetch).isNotDone();
-
-        loop.advance(1);
-        assertThat(fetch.getNow(List.of()))
-                .extracting(one -> one.getError().getReason())
-                .containsExactly(ErrorReason.ERROR_REASON_UNSTABLE_OFFSET_COMMIT);
-    }
-
-    @Test
-    void shouldBoundTheWaitingFetches() {
-        open(PRODUCER, 0, 10);
-        for (int i = 0; i < StableReads.WAITING_MAX; i++) {
-            assertThat(stable()).isNotDone();
-        }
-        assertThat(stable()).isCompleted();
-    }
-
-    @Test
-    void shouldNotAnswerAStableFetchOnACoordinatorThatHasBeenReplaced() { // I37
-        createTopics("orders", "__transactions");
-        settled(groups.commit(GroupClient.NODE, request(10).build()));
-        log.isHolding = true; // The followers have a new leader, where a transaction may have committed offset 20.
-
-        var fetch = stable();
-        loop.advance(StableReads.TIMEOUT.toMillis());
-        assertThat(fetch).isNotDone();
-        assertThat(committed()).as("a plain fetch does not wait").isEqualTo(10);
-
-        groups.runtime().onLeadingEnded(SHARD, leaderEpoch);
-        assertThat(refusal(fetch)).isEqualTo("NOT_COORDINATOR");
-    }
-
-    @Test
-    void shouldNotTakeAWriteFromBeforeAStableFetchAsProofOfLeadership() {
-        createTopics("orders", "__transactions");
-        log.isHolding = true;
-        settled(groups.commit(GroupClient.NODE, request(10).build()));
-        var fetches = List.of(stable(), stable(), stable());
-        log.release();
-        log.isHolding = true;
-        loop.runUntilIdle();
-        assertThat(fetches).noneMatch(CompletableFuture::isDone);
-
-        log.release();
-        loop.runUntilIdle();
-        assertThat(fetches).allMatch(one -> one.isDone() && !one.isCompletedExceptionally());
-        assertThat(log.writes).as("the fetches share one write").isEqualTo(2);
-        lead();
-        assertThat(committed()).isEqualTo(10);
-        assertThat(settled(groups.list(SHARD)).join()).hasSize(1);
-    }
-
-    @Test
-    void shouldNotMakeAStableFetchWaitForTheLogInAClusterWithoutTransactions() {
-        settled(groups.commit(GroupClient.NODE, request(10).build()));
-        log.isHolding = true;
-        settled(groups.commit(GroupClient.NODE, request(30).build()));
-
-        assertThat(stable().getNow(List.of()))
-                .extracting(CommittedOffset::getOffset)
-                .containsExactly(10L);
-    }
-
-    @Test
     void shouldLoadACompactedLogThatEndsWithAMarker() {
         open(PRODUCER, 0, 10);
         end(PRODUCER, 1, true);
@@ -371,7 +258,53 @@ class TransactionalOffsetsTest {
 
     @Test
     void shouldCheckTheMember() {
-        int epoch = settled(groups.heartbeat(
+        int epoch = join();
+
+        assertThat(refusal(commitAs("b", epoch))).isEqualTo("UNKNOWN_MEMBER_ID");
+        assertThat(refusal(commitAs("a", epoch + 1))).isEqualTo("STALE_MEMBER_EPOCH");
+        assertThat(commitAs("a", epoch).join().getResults(0).hasError()).isFalse();
+    }
+
+    @Test
+    void shouldRefuseAMemberWithoutAnEpochEvenIfItsGroupIsEmpty() { // I37
+        assertThat(refusal(commitAs("a", -1))).isEqualTo("UNKNOWN_MEMBER_ID");
+        settled(groups.commit(GroupClient.NODE, request(5).build()));
+        assertThat(refusal(commitAs("a", -1))).isEqualTo("UNKNOWN_MEMBER_ID");
+        join();
+        assertThat(refusal(commitAs("a", -1))).isEqualTo("STALE_MEMBER_EPOCH");
+    }
+
+    @Test
+    void shouldTakeOffsetsWithoutAMemberIntoAGroupWithMembersOnlyInKafkasProtocol() {
+        join();
+        assertThat(kafkaCommit("b", -1)).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+        assertThat(kafkaCommit("a", -1)).isEqualTo(Errors.ILLEGAL_GENERATION);
+        assertThat(kafkaCommit("", -1)).as("as before version 3").isEqualTo(Errors.NONE);
+        assertThat(refusal(commitAs("", -1))).isEqualTo("UNKNOWN_MEMBER_ID");
+
+        end(PRODUCER, 1, true);
+        assertThat(committed()).isEqualTo(10);
+    }
+
+    private Errors kafkaCommit(String member, int epoch) {
+        var request = new TxnOffsetCommitRequestData()
+                .setGroupId(GROUP)
+                .setProducerId(PRODUCER)
+                .setMemberId(member)
+                .setGenerationId(epoch)
+                .setTopics(List.of(new TxnOffsetCommitRequestTopic()
+                        .setName("orders")
+                        .setPartitions(List.of(new TxnOffsetCommitRequestPartition().setCommittedOffset(10)))));
+        var producer = new TransactionalProducer(
+                PRODUCER, (short) 0, () -> CompletableFuture.completedFuture(new CoordinatorPosition(1, 5)));
+        var caller = new KafkaCaller(GroupClient.NODE, ApiKeys.TXN_OFFSET_COMMIT, (short) 5);
+        var response = settled(groups.writeInTransaction(GROUP, producer, KafkaTransactionalOffsets.commit(caller, request))).join();
+        return Errors.forCode(response.topics().get(0).partitions().get(0).errorCode());
+    }
+
+    /** Returns the epoch of the new member {@code a}. */
+    private int join() {
+        return settled(groups.heartbeat(
                         GroupClient.NODE,
                         HeartbeatRequest.newBuilder()
                                 .setGroup(GROUP)
@@ -382,10 +315,6 @@ class TransactionalOffsetsTest {
                                 .build()))
                 .join()
                 .getMemberEpoch();
-
-        assertThat(refusal(commitAs("b", epoch))).isEqualTo("UNKNOWN_MEMBER_ID");
-        assertThat(refusal(commitAs("a", epoch + 1))).isEqualTo("STALE_MEMBER_EPOCH");
-        assertThat(commitAs("a", epoch).join().getResults(0).hasError()).isFalse();
     }
 
     @Test
@@ -401,103 +330,5 @@ class TransactionalOffsetsTest {
         assertThat(stable().getNow(List.of()))
                 .extracting(CommittedOffset::getOffset)
                 .containsExactly(-1L);
-    }
-
-    private void createOrders() {
-        createTopics("orders");
-    }
-
-    /** Replaces all topics with new ones. */
-    private void createTopics(String... names) {
-        Map<UUID, TopicsView.Topic> byId = new HashMap<>();
-        Map<String, TopicsView.Topic> byName = new HashMap<>();
-        for (String name : names) {
-            var topic = new TopicsView.Topic(new UUID(1, ++topicsVersion), name, 1, name.startsWith("__"));
-            byId.put(topic.id(), topic);
-            byName.put(name, topic);
-        }
-        groups.runtime().topicsChanged(new TopicsView(topicsVersion, byId, byName));
-        loop.runUntilIdle();
-    }
-
-    private void lead() {
-        groups.runtime().onLeading(SHARD, ++leaderEpoch, log);
-        loop.runUntilIdle();
-    }
-
-    private static CommitOffsetsRequest.Builder request(long offset) {
-        return CommitOffsetsRequest.newBuilder()
-                .setGroup(GROUP)
-                .addOffsets(OffsetToCommit.newBuilder().setTopic("orders").setOffset(offset));
-    }
-
-    private CompletableFuture<CommitOffsetsResponse> commit(long producer, int epoch, long offset) {
-        return settled(groups.commitInTransaction(
-                GroupClient.NODE,
-                request(offset).setProducerId(producer).setProducerEpoch(epoch).build(),
-                () -> {
-                    questions.add(new CompletableFuture<>());
-                    return questions.getLast();
-                }));
-    }
-
-    private CompletableFuture<CommitOffsetsResponse> commitAs(String member, int epoch) {
-        return settled(groups.commitInTransaction(
-                GroupClient.NODE,
-                request(10)
-                        .setProducerId(PRODUCER)
-                        .setMemberId(member)
-                        .setMemberEpoch(epoch)
-                        .build(),
-                () -> CompletableFuture.completedFuture(new CoordinatorPosition(1, 5))));
-    }
-
-    private void admit(int coordinatorEpoch, long offset) {
-        questions.remove().complete(new CoordinatorPosition(coordinatorEpoch, offset));
-        loop.runUntilIdle();
-    }
-
-    private void open(long producer, int epoch, long offset) {
-        commit(producer, epoch, offset);
-        admit(1, 5);
-    }
-
-    private CompletableFuture<Done> end(long producer, int epoch, boolean commit) {
-        return marker(producer, epoch, commit, 1, 5);
-    }
-
-    private CompletableFuture<Done> marker(
-            long producer, int epoch, boolean commit, int coordinatorEpoch, long offset) {
-        return settled(groups.writeMarker(
-                SHARD,
-                leaderEpoch,
-                new TransactionMarker(producer, (short) epoch, commit, coordinatorEpoch),
-                new CoordinatorPosition(coordinatorEpoch, offset)));
-    }
-
-    private static List<PartitionName> orders() {
-        return List.of(PartitionName.newBuilder().setTopic("orders").build());
-    }
-
-    private long committed() {
-        return settled(groups.positions(GROUP, orders())).join().get(0).getOffset();
-    }
-
-    private CompletableFuture<List<CommittedOffset>> stable() {
-        return settled(groups.stablePositions(GROUP, orders()));
-    }
-
-    private <T> CompletableFuture<T> settled(CompletableFuture<T> future) {
-        loop.runUntilIdle();
-        return future;
-    }
-
-    private String refusal(CompletableFuture<?> future) {
-        try {
-            return fail("expected a refusal, but got " + settled(future).getNow(null));
-        } catch (CompletionException e) {
-            return ErrorReasons.name(
-                    ((CoordinatorException) e.getCause()).error().getReason());
-        }
     }
 }

@@ -35,6 +35,9 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 public final class KafkaTransactionalOffsets {
     private static final String TRANSACTIONS_TOPIC = "__transactions";
 
+    /** It comes with epoch -1, which no member has. */
+    private static final String NO_MEMBER = "(none)";
+
     /** The tombstone of an offset that cannot exist, which every release and every reader of the topic can parse. */
     private static final List<KafkaEntry> NO_CHANGE =
             List.of(new KafkaEntry(GroupCoordinatorRecordHelpers.newOffsetCommitTombstoneRecord("", "", -1)));
@@ -93,10 +96,13 @@ public final class KafkaTransactionalOffsets {
 
     private static TxnOffsetCommitRequestData toKafka(CommitOffsetsRequest request, TopicsView topics) {
         OffsetCommitRequestData plain = OffsetMessages.commit(request, topics);
+        // I37: Kafka skips the member check for a negative epoch if the group is empty, and in a transaction also if
+        // the member id is empty. A native commit skips it only without a member id, and only if the group is empty.
+        boolean isMember = !request.getMemberId().isEmpty();
         TxnOffsetCommitRequestData converted = new TxnOffsetCommitRequestData()
                 .setGroupId(plain.groupId())
-                .setMemberId(plain.memberId())
-                .setGenerationId(plain.generationIdOrMemberEpoch())
+                .setMemberId(isMember ? request.getMemberId() : NO_MEMBER)
+                .setGenerationId(isMember ? Math.max(0, request.getMemberEpoch()) : -1)
                 .setProducerId(request.getProducerId())
                 .setProducerEpoch((short) request.getProducerEpoch());
         plain.topics()
