@@ -71,7 +71,8 @@ class TransformTest extends GroupFixture {
 
     @Test
     void shouldNotCommitOffsetsForAConsumerThatHasLostItsPartitions() {
-        try (Producer<String, String> transactional = outputProducer().transactionalId("x").build();
+        try (Producer<String, String> transactional =
+                        outputProducer().transactionalId("x").build();
                 Transaction<String, String> transaction = transactional.begin()) {
             transaction.send(ProducerRecord.of("out", "a")).join();
             transaction.commitOffsets(
@@ -104,6 +105,8 @@ class TransformTest extends GroupFixture {
     }
 
     private static void until(Callable<Boolean> condition) {
-        await().atMost(Duration.ofSeconds(20)).pollInterval(Duration.ofMillis(2)).until(condition);
+        await().atMost(Duration.ofSeconds(20))
+                .pollInterval(Duration.ofMillis(2))
+                .until(condition);
     }
 }

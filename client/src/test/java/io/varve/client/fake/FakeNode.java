@@ -116,7 +116,7 @@ public final class FakeNode implements AutoCloseable {
                                 consume,
                                 new FakeMetadata(this).bindService(),
                                 new FakeGroups(this).bindService(),
- cluster.transactions().bindService(),
+                                cluster.transactions().bindService(),
                                 new FakeOperations(this).bindService(),
                                 new FakeConfigs(this).bindService(),
                                 new FakeTopics(this).bindService()))

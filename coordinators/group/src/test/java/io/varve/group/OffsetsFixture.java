@@ -109,8 +109,7 @@ abstract class OffsetsFixture {
         return marker(producer, epoch, commit, 1, 5);
     }
 
-    CompletableFuture<Done> marker(
-            long producer, int epoch, boolean commit, int coordinatorEpoch, long offset) {
+    CompletableFuture<Done> marker(long producer, int epoch, boolean commit, int coordinatorEpoch, long offset) {
         return settled(groups.writeMarker(
                 SHARD,
                 leaderEpoch,

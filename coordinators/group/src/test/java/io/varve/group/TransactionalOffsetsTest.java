@@ -298,7 +298,9 @@ class TransactionalOffsetsTest extends OffsetsFixture {
         var producer = new TransactionalProducer(
                 PRODUCER, (short) 0, () -> CompletableFuture.completedFuture(new CoordinatorPosition(1, 5)));
         var caller = new KafkaCaller(GroupClient.NODE, ApiKeys.TXN_OFFSET_COMMIT, (short) 5);
-        var response = settled(groups.writeInTransaction(GROUP, producer, KafkaTransactionalOffsets.commit(caller, request))).join();
+        var response = settled(
+                        groups.writeInTransaction(GROUP, producer, KafkaTransactionalOffsets.commit(caller, request)))
+                .join();
         return Errors.forCode(response.topics().get(0).partitions().get(0).errorCode());
     }
 

@@ -269,7 +269,15 @@ class TransactionCoordinatorTest {
         ProducerIdAndEpoch last = new ProducerIdAndEpoch(7, ProducerIdAndEpoch.EPOCH_MAX);
         node.get(node.write(last, FIRST));
 
+        node.commitsMarkers = false;
         ProducerIdAndEpoch next = node.get(node.commit(last));
+        assertThat(list(ListTransactionsRequest.newBuilder().addProducerIds(7)))
+                .as("the marker of the old producer id is pending")
+                .extracting(TransactionDescription::getProducerId)
+                .containsExactly(7L);
+        node.commitsMarkers = true;
+        node.settle();
+        assertThat(node.describe().getProducerId()).isEqualTo(100);
 
         assertThat(next).isEqualTo(new ProducerIdAndEpoch(100, (short) 0));
         assertThat(node.markers)
@@ -277,6 +285,36 @@ class TransactionCoordinatorTest {
                 .matches(marker -> marker.getProducerId() == 7 && marker.getProducerEpoch() == 32767);
         node.failOver();
         assertThat(node.get(coordinator.end(ID, last, true, false))).isEqualTo(next);
+    }
+
+    @Test
+    void shouldListATransactionAsUnfinishedFromItsFirstCommittedAddUntilItsLastMarker() {
+        var unfinished = ListTransactionsRequest.newBuilder()
+                .addStates(TransactionState.TRANSACTION_STATE_ONGOING)
+                .addStates(TransactionState.TRANSACTION_STATE_PREPARE_COMMIT);
+        ProducerIdAndEpoch producer = node.init();
+        node.commitsWrites = false;
+        var unused = node.write(producer, FIRST);
+        assertThat(list(unfinished)).isEmpty();
+
+        node.commitsWrites = true;
+        node.settle();
+        assertThat(list(unfinished)).hasSize(1);
+        node.failOver();
+        assertThat(list(unfinished)).hasSize(1);
+        node.commitsMarkers = false;
+        node.get(node.commit(producer));
+        assertThat(list(unfinished))
+                .extracting(TransactionDescription::getState)
+                .containsExactly(TransactionState.TRANSACTION_STATE_PREPARE_COMMIT);
+
+        node.commitsMarkers = true;
+        node.settle();
+        assertThat(list(unfinished)).isEmpty();
+    }
+
+    private List<TransactionDescription> list(ListTransactionsRequest.Builder request) {
+        return node.get(coordinator.list(TestCoordinator.SHARD, request.build(), 10));
     }
 
     private static ByteBuffer record(TransactionRecord.Builder value) {

@@ -9,19 +9,39 @@ import io.varve.proto.v1.ListTransactionsRequest;
 import io.varve.proto.v1.TransactionDescription;
 import io.varve.proto.v1.TransactionPartition;
 import io.varve.proto.v1.TransactionState;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 
 /** Describes and lists the committed state of a shard's ids. */
 final class IdQueries {
+    private static final Set<TransactionState> UNFINISHED = Set.of(
+            TransactionState.TRANSACTION_STATE_ONGOING,
+            TransactionState.TRANSACTION_STATE_PREPARE_COMMIT,
+            TransactionState.TRANSACTION_STATE_PREPARE_ABORT);
+
     private final UndoMap<String, IdState> ids;
     private final Deliveries deliveries;
+
+    /** The ids that are not idle. The console lists them periodically, and must not delay commits with a scan of all ids. */
+    private final Map<String, IdState> unfinished = new HashMap<>();
 
     IdQueries(UndoMap<String, IdState> ids, Deliveries deliveries) {
         this.ids = ids;
         this.deliveries = deliveries;
+    }
+
+    /** Takes an id's state when it is committed or loaded. */
+    void committed(String id, IdState state) {
+        if (state.isIdle()) {
+            unfinished.remove(id);
+        } else {
+            unfinished.put(id, state);
+        }
     }
 
     TransactionDescription describe(String id, TopicsView topics) {
@@ -48,18 +68,23 @@ final class IdQueries {
         Set<TransactionState> states = Set.copyOf(request.getStatesList());
         Set<Long> producerIds = Set.copyOf(request.getProducerIdsList());
         NavigableMap<String, IdState> page = new TreeMap<>();
-        ids.forEachCommitted((id, stored) -> {
+        BiConsumer<String, IdState> visitor = (id, stored) -> {
             IdState state = effective(id, stored);
             if (id.compareTo(request.getPageToken()) > 0
                     && (states.isEmpty() || states.contains(state.state()))
                     && (producerIds.isEmpty()
-                            || producerIds.contains(state.producer().id()))) {
+                            || producerIds.contains(producer(state).id()))) {
                 page.put(id, state);
                 if (page.size() > limit) {
                     page.pollLastEntry();
                 }
             }
-        });
+        };
+        if (!states.isEmpty() && UNFINISHED.containsAll(states)) {
+            unfinished.forEach(visitor);
+        } else {
+            ids.forEachCommitted(visitor);
+        }
         return page.entrySet().stream()
                 .map(one -> summary(one.getKey(), one.getValue()).build())
                 .toList();
@@ -70,13 +95,23 @@ final class IdQueries {
         return stored.isPrepared() && deliveries.areWritten(id, stored) ? stored.completed() : stored;
     }
 
+    /** A decision in the last epoch changes the producer id, but the partitions know the old one until its markers are written. */
+    private static ProducerIdAndEpoch producer(IdState state) {
+        Decision decision = state.decision();
+        return state.isPrepared()
+                        && decision != null
+                        && decision.writer().id() != state.producer().id()
+                ? decision.writer()
+                : state.producer();
+    }
+
     private static TransactionDescription.Builder summary(String id, IdState state) {
         Decision decision = state.decision();
         return TransactionDescription.newBuilder()
                 .setTransactionalId(id)
                 .setState(state.state())
-                .setProducerId(state.producer().id())
-                .setProducerEpoch(state.producer().epoch())
+                .setProducerId(producer(state).id())
+                .setProducerEpoch(producer(state).epoch())
                 .setTimeoutMs(state.timeoutMillis())
                 .setStartTimeMs(state.current().startMillis())
                 .setLastUpdateTimeMs(state.updatedMillis())

@@ -277,6 +277,7 @@ public final class TransactionMachine implements StateMachine {
     }
 
     private void onCommitted(String id, IdState before, IdState after) {
+        queries.committed(id, after);
         countOpen((after.isOngoing() ? 1 : 0) - (before.isOngoing() ? 1 : 0));
         if (before.isOngoing() && after.isPrepared()) { // T2: the commit point
             Decision decision = Objects.requireNonNull(after.decision());
@@ -397,6 +398,7 @@ public final class TransactionMachine implements StateMachine {
     public void begin(TopicsView view) {
         topics = view;
         ids.newest().forEach((id, state) -> {
+            queries.committed(id, state);
             if (state.isOngoing()) { // T9: the clock of the previous coordinator may have been ahead.
                 long leftMillis = state.current().startMillis() + state.timeoutMillis() - timers.wallMillis();
                 setTimer(id, Math.min(leftMillis, state.timeoutMillis()));
