@@ -67,6 +67,7 @@ final class KafkaLoad {
             case "whole" -> whole(servers, topic);
             case "made" -> made(servers, topic, Integer.parseInt(args[3]));
             case "end" -> System.out.println(end(servers, topic));
+            case "committed" -> System.out.println(committed(servers, topic));
             default -> throw new IllegalArgumentException(args[0]);
         }
     }
@@ -161,6 +162,31 @@ final class KafkaLoad {
             return admin.listOffsets(asked).all().get().values().stream()
                     .mapToLong(found -> found.offset())
                     .sum();
+        }
+    }
+
+    /** Counts the committed records below the high watermarks, which waits for every open transaction. */
+    private static long committed(String servers, String topic) {
+        Map<String, Object> configs = new HashMap<>(Map.of("bootstrap.servers", servers, "max.poll.records", "10000"));
+        Map<TopicPartition, Long> ends;
+        try (var consumer = new KafkaConsumer<>(configs, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+            ends = consumer.endOffsets(consumer.partitionsFor(topic).stream()
+                    .map(p -> new TopicPartition(topic, p.partition()))
+                    .toList());
+        }
+        configs.put("isolation.level", "read_committed");
+        try (var consumer = new KafkaConsumer<>(configs, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+            consumer.assign(ends.keySet());
+            consumer.seekToBeginning(ends.keySet());
+            long records = 0;
+            long began = System.nanoTime();
+            while (ends.entrySet().stream().anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
+                records += consumer.poll(Duration.ofMillis(100)).count();
+                if (System.nanoTime() - began > PATIENCE.toNanos()) {
+                    throw new IllegalStateException("a transaction in " + topic + " is still open");
+                }
+            }
+            return records;
         }
     }
 

@@ -130,6 +130,7 @@ class VarveClient(KafkaClient):
 
     def __init__(self, cluster, servers, bootstrap, directory):
         super().__init__("varve", cluster, servers)
+        self.bootstrap = bootstrap
         self.own = ["--bootstrap", bootstrap, "--dir", directory, "-o", "json"]
 
     def create(self, topic, row):

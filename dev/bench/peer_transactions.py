@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The rows of dev/bench/peer that use transactions. TransactionLoad.java generates their load."""
+
+import functools
+import glob
+import json
+from collections.abc import Callable, Iterable
+from typing import Protocol
+
+from peer_systems import HOME, KAFKA, KafkaClient, VarveClient, ask, run
+
+PRODUCERS = {"transactions-1": 1, "transactions-50": 50}
+ROWS = [*PRODUCERS, "streams"]
+WARM_UP_SECONDS, SECONDS = 6, 8
+WARM_UP_RECORDS, RECORDS = 1_000_000, 2_000_000
+# The input of the row `streams`: large batches, so that writing it takes little time.
+INPUT = {
+    "records": WARM_UP_RECORDS + RECORDS,
+    "warmup": 0,
+    "size": 100,
+    "keys": 100_000,
+    "batch": 65536,
+    "linger": 10,
+    "buffer": 32 << 20,
+}
+
+
+class Bench(Protocol):
+    clients: list[KafkaClient]
+    directory: str
+
+    def topic(self, client: KafkaClient, row: dict[str, int]) -> str: ...
+    def put(self, row: str, client: str, number: int, figures: dict[str, float]) -> None: ...
+    def load(self, client: KafkaClient, work: Callable[[], tuple[str, float]], size: int) -> tuple[str, float]: ...
+
+
+@functools.cache
+def class_path() -> str:
+    """Fetches Kafka Streams and compiles the load generator."""
+    script = '. "$1/dev/kafka/common.sh"; jars "${@:2}"'
+    coordinates = [f"org.apache.kafka:kafka-streams:{KAFKA}", "org.slf4j:slf4j-nop:2.0.17"]
+    jars = run(["bash", "-c", script, "jars", HOME, f"peer/streams-{KAFKA}", *coordinates])[0].strip()
+    # The manifest of the CLI's jar lists all dependencies of the client.
+    path = ":".join([jars, *glob.glob(f"{HOME}/.varve/runtime/current/lib/varve-cli-*.jar"), f"{jars}/*"])
+    run(["javac", "-proc:none", "-cp", path, "-d", jars, f"{HOME}/dev/bench/TransactionLoad.java"])
+    return path
+
+
+def generate(bench: Bench, client: KafkaClient, workload: str, arguments: list[object], size: int) -> dict[str, float]:
+    """Runs a workload that writes about `size` bytes. The result includes the nodes' CPU time in seconds."""
+    target = ["varve", client.bootstrap] if isinstance(client, VarveClient) else ["kafka", client.servers]
+    # Netty's options are those of `varve bench`, and do not affect Kafka's client.
+    java = ["java", "-Xmx1g", "-XX:+UseParallelGC", "-Dio.netty.leakDetection.level=disabled", "-cp", class_path()]
+    command = [*java, "TransactionLoad", workload, *target, *map(str, arguments)]
+    text, node_seconds = bench.load(client, functools.partial(run, command), size)
+    return json.loads(text) | {"node_seconds": node_seconds}
+
+
+def check_and_delete(client: KafkaClient, topic: str, records: float) -> None:
+    committed = int(ask("committed", client.servers, topic))
+    if committed != records:
+        raise SystemExit(f"{client.name}: {records} records were committed, but {topic} has {committed}")
+    client.delete(topic)
+
+
+def commit(bench: Bench, name: str, numbers: Iterable[int]) -> None:
+    for number in numbers:
+        for client in bench.clients:
+            topic = bench.topic(client, {})
+            result = generate(bench, client, "commit", [topic, PRODUCERS[name], WARM_UP_SECONDS, SECONDS], 20 << 20)
+            check_and_delete(client, topic, result["records"])
+            figures = {figure: result[figure] for figure in ("per_second", "p50", "p99")}
+            figures["per_transaction"] = 1000 * result["node_seconds"] / result["transactions"]
+            bench.put(name, client.name, number, figures)
+
+
+def copy(bench: Bench, numbers: Iterable[int]) -> None:
+    inputs = {}
+    for client in bench.clients:
+        inputs[client] = bench.topic(client, {})
+        # Kafka's client writes every input, so that all copies read batches of the same size.
+        KafkaClient.produce(client, inputs[client], INPUT)
+    for number in numbers:
+        for client in bench.clients:
+            output = bench.topic(client, {})
+            arguments = [inputs[client], output, WARM_UP_RECORDS, RECORDS, f"{bench.directory}/streams"]
+            result = generate(bench, client, "copy", arguments, 130 * INPUT["records"])
+            check_and_delete(client, output, result["records"])
+            nodes = result["node_seconds"] / (result["records"] * INPUT["size"] / 1e9)
+            bench.put("streams", client.name, number, {"records/s": result["records/s"], "nodes": nodes})
+    for client, topic in inputs.items():
+        client.delete(topic)
+
+
+def row(bench: Bench, name: str, runs: int, warm_ups: int) -> None:
+    """Runs with a number below 1 warm up the nodes, and are not counted."""
+    numbers = range(1 - warm_ups, runs + 1)
+    if name in PRODUCERS:
+        commit(bench, name, numbers)
+    else:
+        copy(bench, numbers)
