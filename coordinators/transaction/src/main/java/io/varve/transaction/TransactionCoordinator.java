@@ -191,7 +191,7 @@ public final class TransactionCoordinator implements AutoCloseable {
                     observer.commitAcknowledged(runtime.loop().nowNanos() - startNanos);
                 }
                 result.complete(answer.value());
-            } else if (refusal.getReason() == ErrorReason.ERROR_REASON_CONCURRENT_TRANSACTIONS) {
+            } else if (refusal.getReason() == ErrorReason.ERROR_REASON_CONCURRENT_TRANSACTIONS && !isCommit) {
                 runtime.execute(this::run); // The operation has aborted a transaction, and continues after its markers.
             } else {
                 result.completeExceptionally(new CoordinatorException(refusal));

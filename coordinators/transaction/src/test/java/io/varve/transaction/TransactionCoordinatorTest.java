@@ -196,6 +196,19 @@ class TransactionCoordinatorTest {
     }
 
     @Test
+    void shouldLetACommitThatOvertookItsWritesBeRetried() { // T6
+        ProducerIdAndEpoch first = node.init();
+        node.get(node.write(first, FIRST));
+        ProducerIdAndEpoch second = node.get(node.commit(first));
+
+        assertThat(node.refusal(node.commit(second)).getReason())
+                .isEqualTo(ErrorReason.ERROR_REASON_CONCURRENT_TRANSACTIONS);
+
+        node.get(node.write(second, FIRST));
+        assertThat(node.get(node.commit(second)).epoch()).isEqualTo((short) 2);
+    }
+
+    @Test
     void shouldRaiseTheEpochForAV2AbortOfNothingAndRefuseSuchACommit() { // T6
         ProducerIdAndEpoch producer = node.init();
         assertThat(node.refusal(node.commit(producer)).getReason())

@@ -108,6 +108,14 @@ final class Refusals {
                 "add the partition to the transaction before writing to it");
     }
 
+    static Error commitBeforeWrites(String id) {
+        return error(
+                ErrorReason.ERROR_REASON_CONCURRENT_TRANSACTIONS,
+                id,
+                "the previous transaction of " + id + " is not complete, and no write has begun another",
+                "commit again when the transaction's writes are acknowledged");
+    }
+
     static Error markersPending(String id) {
         return error(
                 ErrorReason.ERROR_REASON_CONCURRENT_TRANSACTIONS,

@@ -199,6 +199,10 @@ public final class TransactionMachine implements StateMachine {
                     ? write(id, state, state, Answer.of(last.next()))
                     : refuse(id, state, Refusals.alreadyDecided(id, last.commit()));
         }
+        if (state != null && state.isCurrent(given) && v2 && state.isPrepared()) {
+            // T6: Kafka's Java client can send a commit ahead of the transaction's batches. Its retry follows them.
+            return Step.of(List.of(), Answer.refused(Refusals.commitBeforeWrites(id)));
+        }
         if (state != null && state.isCurrent(given)) {
             return refuse(id, state, Refusals.noOpenTransaction(id));
         }
