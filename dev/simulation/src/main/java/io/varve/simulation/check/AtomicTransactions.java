@@ -5,6 +5,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.Uuids;
 import io.varve.proto.coordinator.v1.StoredPartitions;
 import io.varve.proto.coordinator.v1.TransactionRecord;
+import io.varve.proto.v1.EndCause;
 import io.varve.proto.v1.TransactionState;
 import io.varve.simulation.check.TransactionTruth.Outcome;
 import io.varve.simulation.check.TransactionTruth.Transaction;
@@ -76,6 +77,13 @@ final class AtomicTransactions extends Invariant {
     }
 
     @Override
+    void elected(ReplicaMirror leader, ReplicaView view) {
+        if (truth.isCoordinatorPartition(leader.id()) && leader.partition.committed.size() > 0) {
+            truth.count("coordinator failovers");
+        }
+    }
+
+    @Override
     void forgiven(PartitionTruth partition) {
         truth.cut(partition);
     }
@@ -123,9 +131,19 @@ final class AtomicTransactions extends Invariant {
         } else if (record.hasDecision()) {
             Transaction transaction = truth.latest(record.getDecision().getWriter());
             if (transaction != null && ongoing.remove(transaction) && transaction.decision == Outcome.UNDECIDED) {
+                truth.count(record.getDecision().getCommit() ? "commits" : abortName(record.getDecision().getCause()));
                 decided(transaction, record.getDecision().getCommit());
             }
         }
+    }
+
+    private static String abortName(EndCause cause) {
+        return switch (cause) {
+            case END_CAUSE_TIMEOUT -> "aborts by timeout";
+            case END_CAUSE_FENCED -> "aborts by fencing";
+            case END_CAUSE_OPERATOR -> "aborts by an operator";
+            default -> "aborts by the producer";
+        };
     }
 
     private void opened(Transaction transaction, TransactionRecord record) {
@@ -154,6 +172,7 @@ final class AtomicTransactions extends Invariant {
         }
         TransactionTruth.Input input = transaction.input;
         if (input != null) {
+            truth.count("commits with offsets");
             long end = transformedEnds.getOrDefault(input.id(), 0L);
             transformedEnds.put(input.id(), input.to());
             if (input.from() != end && !truth.areOffsetsLost(transaction) && !truth.wasDeleted(input.id())) {

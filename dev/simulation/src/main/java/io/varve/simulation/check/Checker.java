@@ -104,6 +104,11 @@ public final class Checker implements WorldEvents, ClientEvents {
         return evidence.ledger.acknowledged();
     }
 
+    /** Returns how often each kind of event of transactions occurred. */
+    public Map<String, Long> transactionCounts() {
+        return evidence.transactions.counts();
+    }
+
     /** What a cluster that nothing disturbs any more still lacks (L1-L10); empty when all is well. */
     public List<Violation> unhealed() {
         List<Violation> missing = liveness.missing();

@@ -37,6 +37,9 @@ final class CommittedReads extends Invariant {
             if (write == null ? truth.marker(batch.batchId()) == null : write.outcome == Outcome.COMMITTED) {
                 expected.add(batch);
             }
+            if (write != null) {
+                truth.count(write.outcome == Outcome.COMMITTED ? "committed batches read" : "aborted batches skipped");
+            }
         }
         if (!expected.equals(visible)) {
             fail(

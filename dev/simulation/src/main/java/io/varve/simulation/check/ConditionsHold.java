@@ -22,6 +22,7 @@ final class ConditionsHold extends Invariant {
 
     void conditionRefused(PartitionTruth partition, long batchId) {
         refused.add(batchId);
+        evidence.transactions.count("conditional appends refused");
         checkRefusal(partition, batchId);
     }
 
@@ -35,6 +36,7 @@ final class ConditionsHold extends Invariant {
                     fail(leader.id(), "a batch that expects offset " + offset + " is stored at " + batch);
                 }
                 stored.add(batch.batchId());
+                evidence.transactions.count("conditional appends stored");
                 checkRefusal(leader.partition, batch.batchId());
             }
         }

@@ -114,6 +114,11 @@ final class TransactionChecks implements TransactionEvents {
     }
 
     @Override
+    public void offsetFetched(String transactionalId, boolean isStable) {
+        liveness.offsetFetched(transactionalId, isStable);
+    }
+
+    @Override
     public void faultsEnded() {
         haveFaultsEnded = true;
     }

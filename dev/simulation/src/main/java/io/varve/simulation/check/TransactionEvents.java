@@ -63,6 +63,9 @@ public interface TransactionEvents {
      */
     void read(LogId id, int leaderEpoch, long from, long to, List<BatchSeen> visible);
 
+    /** The group whose offsets this transactional id commits has answered a fetch of its stable offset, or has refused it as unstable (T22). */
+    void offsetFetched(String transactionalId, boolean isStable);
+
     // ---- time
 
     /** All faults are healed. */

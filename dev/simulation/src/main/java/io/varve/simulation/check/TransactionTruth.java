@@ -118,6 +118,7 @@ final class TransactionTruth {
     private final Set<LogId> everDeleted = new HashSet<>();
     private final Set<UUID> coordinatorTopics = new HashSet<>();
     private final Set<UUID> offsetTopics = new HashSet<>();
+    private final Map<String, Long> counts = new TreeMap<>();
     private final Function<LogId, PartitionTruth> partitions;
 
     TransactionTruth(Function<LogId, PartitionTruth> partitions) {
@@ -266,6 +267,10 @@ final class TransactionTruth {
         return everDeleted.contains(id);
     }
 
+    boolean isCoordinatorPartition(LogId id) {
+        return coordinatorTopics.contains(id.topicId());
+    }
+
     boolean isOffsetsPartition(LogId id) {
         return offsetTopics.contains(id.topicId());
     }
@@ -284,5 +289,17 @@ final class TransactionTruth {
     /** Whether atomicity is not promised: after an unclean recovery of the coordinator's log, or in the gap of V1 (T8). */
     boolean isExempt(Transaction transaction) {
         return transaction.isReopened || isCoordinatorLost(transaction.id);
+    }
+
+    // ---- statistics
+
+    void count(String what) {
+        counts.merge(what, 1L, Long::sum);
+    }
+
+    Map<String, Long> counts() {
+        Map<String, Long> all = new TreeMap<>(counts);
+        transactions.stream().filter(this::isExempt).forEach(one -> all.merge("exempted", 1L, Long::sum));
+        return all;
     }
 }

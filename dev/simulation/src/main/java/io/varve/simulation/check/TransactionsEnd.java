@@ -10,11 +10,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** Once the faults have ended, every transaction ends, the LSO passes it, and producers commit again (L10). */
+/** Once the faults have ended, every transaction ends, the LSO passes it, its offsets become stable, and producers commit again (L10). */
 final class TransactionsEnd {
     private final Evidence evidence;
     private final TransactionTruth truth;
     private final Set<String> busyIds = new TreeSet<>();
+    private final Set<String> unstableIds = new TreeSet<>();
 
     TransactionsEnd(Evidence evidence) {
         this.evidence = evidence;
@@ -23,6 +24,14 @@ final class TransactionsEnd {
 
     void expectsProgress(String transactionalId) {
         busyIds.add(transactionalId);
+    }
+
+    void offsetFetched(String transactionalId, boolean isStable) {
+        if (isStable) {
+            unstableIds.remove(transactionalId);
+        } else {
+            unstableIds.add(transactionalId);
+        }
     }
 
     /** Returns a violation for each of the chosen transactions that lacks its decision or a marker. */
@@ -54,6 +63,13 @@ final class TransactionsEnd {
                     .anyMatch(one -> one.id.equals(id) && one.beganAfterFaults && one.decision == Outcome.COMMITTED);
             if (!hasCommitted && !truth.isCoordinatorLost(id)) {
                 found.add(new Violation("L10", null, id + " has committed nothing since the faults ended"));
+            }
+        }
+        for (String id : unstableIds) {
+            boolean isExempt = truth.transactions().stream()
+                    .anyMatch(one -> one.id.equals(id) && (truth.isExempt(one) || truth.areOffsetsLost(one)));
+            if (!isExempt) {
+                found.add(new Violation("L10", null, "the offset that " + id + " commits is still unstable"));
             }
         }
         return found;

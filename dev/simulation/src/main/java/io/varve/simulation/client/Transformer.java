@@ -4,6 +4,7 @@ package io.varve.simulation.client;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
 import io.varve.proto.v1.CommittedOffset;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.PartitionName;
 import io.varve.simulation.check.TransactionEvents;
 import io.varve.storage.LogId;
@@ -21,16 +22,20 @@ final class Transformer implements TransactionWork {
 
     private final RoutedCalls calls;
     private final CommittedFetches fetches;
+    private final TransactionEvents events;
+    private final String id;
     private final String group;
     private final String topic;
     private final TransactionWork output;
     private @Nullable Progress committed;
 
     /** @param topic the topic whose first partition is the input */
-    Transformer(RoutedCalls calls, TransactionEvents events, String group, String topic, TransactionWork output) {
+    Transformer(RoutedCalls calls, TransactionEvents events, SimTransactionalProducer.Setup setup, String topic, TransactionWork output) {
         this.calls = calls;
         this.fetches = new CommittedFetches(calls, events);
-        this.group = group;
+        this.events = events;
+        this.id = setup.id();
+        this.group = setup.group();
         this.topic = topic;
         this.output = output;
     }
@@ -54,6 +59,9 @@ final class Transformer implements TransactionWork {
                 group, PartitionName.newBuilder().setTopic(topic).build());
         calls.call(GroupSettings.TOPIC, group, request, attempts -> attempts < ATTEMPTS, result -> {
             CommittedOffset stored = result.value(CommittedOffset.class);
+            if (stored != null) {
+                events.offsetFetched(id, stored.getError().getReason() != ErrorReason.ERROR_REASON_UNSTABLE_OFFSET_COMMIT);
+            }
             if (stored == null || stored.hasError()) {
                 then.accept(null);
             } else { // The offset may belong to an earlier topic of the same name.

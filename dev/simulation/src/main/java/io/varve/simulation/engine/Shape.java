@@ -43,6 +43,11 @@ public record Shape(
         this(nodes, voters, partitions, producers, consumers, faultsEndNanos, endNanos, new Extras(0, false));
     }
 
+    /** Returns {@link #USUAL}, with transactions for one seed in four. These include half of the seeds that a campaign runs twice. */
+    public static Shape usual(long seed) {
+        return USUAL.withTransactions(seed % 4 == 2);
+    }
+
     public int members() {
         return extras.members();
     }

@@ -154,7 +154,7 @@ public final class ClusterRun implements SeedRun {
             return new SeedResult.Stats(
                     scheduler.executed(),
                     scheduler.now(),
-                    checker.acknowledgedBatches(),
+                    new SeedResult.Traffic(checker.acknowledgedBatches(), checker.transactionCounts()),
                     elections,
                     world.truncations(),
                     world.pressure(),

@@ -17,6 +17,7 @@ import io.varve.proto.internal.v1.WriteMarkersRequest;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
 import io.varve.record.BatchHeader;
+import io.varve.record.CoordinatorPosition;
 import io.varve.replication.Append;
 import io.varve.replication.CoordinatorCheck;
 import io.varve.replication.ReadIsolation;
@@ -122,7 +123,8 @@ final class NodeTransactions {
                 produce.topicId(),
                 produce.partition(),
                 write.v2());
-        return admissions.check(() -> question);
+        CoordinatorCheck check = admissions.check(() -> question);
+        return callback -> check.ask(verdict -> limbo.passAnswer(() -> callback.accept(verdict)));
     }
 
     private CompletableFuture<?> answer(Message request) {
@@ -161,6 +163,14 @@ final class NodeTransactions {
                 commit.shard().topicId(),
                 commit.shard().partition(),
                 commit.v2());
-        return groups.coordinator().commitInTransaction(GroupClient.NODE, offsets, () -> admissions.ask(question));
+        return groups.coordinator().commitInTransaction(GroupClient.NODE, offsets, () -> askThroughLimbo(question));
+    }
+
+    private CompletableFuture<CoordinatorPosition> askThroughLimbo(AdmitWriteRequest question) {
+        return admissions.ask(question).thenCompose(position -> {
+            CompletableFuture<CoordinatorPosition> delivered = new CompletableFuture<>();
+            limbo.passAnswer(() -> delivered.complete(position));
+            return delivered;
+        });
     }
 }

@@ -5,13 +5,14 @@ import io.varve.simulation.engine.NetStream;
 import io.varve.simulation.engine.SimRandom;
 
 /**
- * Delays single requests of transactions, from clients and from other nodes, so that their retries overtake them. It is active while the faults of a
- * run last, at a rate that each seed draws.
+ * Delays single requests of transactions, from clients and from other nodes, so that their retries overtake them. It also delays the answers
+ * of coordinators to leaders, so that markers overtake them (T10). It is active while the faults of a run last, at a rate that each seed draws.
  */
 final class RequestLimbo {
     private static final long MILLI = 1_000_000L;
     private static final long DELAY_MIN_NANOS = 5 * MILLI;
     private static final long DELAY_MAX_NANOS = 8_000 * MILLI;
+    private static final long ANSWER_DELAY_MAX_NANOS = 1_500 * MILLI;
     private static final int ONE_IN_MIN = 6;
     private static final int ONE_IN_MAX = 100;
 
@@ -29,9 +30,7 @@ final class RequestLimbo {
 
     /** Runs the request now or later. Half of the delays also close the connection, so that the sender retries at once. */
     void pass(NetStream stream, Runnable request) {
-        boolean isActive = !world.plan().faults().isEmpty()
-                && world.scheduler().now() < world.plan().shape().faultsEndNanos();
-        if (!isActive || random.nextLong(oneIn) > 0) {
+        if (!drawDelay()) {
             loop.run(request);
             return;
         }
@@ -39,5 +38,20 @@ final class RequestLimbo {
         if (random.nextBoolean()) {
             stream.close();
         }
+    }
+
+    /** Delivers a coordinator's answer now or later. */
+    void passAnswer(Runnable answer) {
+        if (drawDelay()) {
+            loop.after(random.logUniform(DELAY_MIN_NANOS, ANSWER_DELAY_MAX_NANOS), "answer leaves limbo", answer);
+        } else {
+            answer.run();
+        }
+    }
+
+    private boolean drawDelay() {
+        return !world.plan().faults().isEmpty()
+                && world.scheduler().now() < world.plan().shape().faultsEndNanos()
+                && random.nextLong(oneIn) == 0;
     }
 }

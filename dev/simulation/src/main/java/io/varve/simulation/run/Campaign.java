@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Many seeds, one after the other, until one fails. Every 50th runs twice, and must do the same both times. */
@@ -16,13 +17,14 @@ final class Campaign {
     private static final int TWICE_EVERY = 50;
 
     private final SeedRun world;
-    private final Shape shape;
+    private final LongFunction<Shape> shapes;
     private final Tally tally = new Tally();
     private final AtomicReference<@Nullable Failed> failed = new AtomicReference<>();
 
-    Campaign(SeedRun world, Shape shape) {
+    /** @param shapes supplies the shape of each seed */
+    Campaign(SeedRun world, LongFunction<Shape> shapes) {
         this.world = world;
-        this.shape = shape;
+        this.shapes = shapes;
     }
 
     /** A seed that failed. */
@@ -56,7 +58,7 @@ final class Campaign {
     private void work(AtomicLong next, long end, Consumer<Tally> done) {
         long seed = next.getAndIncrement();
         while (seed < end && failed.get() == null) {
-            FaultPlan plan = FaultPlanner.plan(seed, shape);
+            FaultPlan plan = FaultPlanner.plan(seed, shapes.apply(seed));
             SeedResult result = runOne(plan);
             tally.add(result.stats());
             SeedResult.Failure failure = result.failure();
@@ -104,7 +106,7 @@ final class Campaign {
             }
             return new SeedResult(
                     new SeedResult.Failure(0, "EXCEPTION", e.toString(), stack),
-                    new SeedResult.Stats(0, 0, 0, 0, 0, SeedResult.Pressure.NONE, false, java.util.Map.of()),
+                    new SeedResult.Stats(0, 0, SeedResult.Traffic.NONE, 0, 0, SeedResult.Pressure.NONE, false, java.util.Map.of()),
                     0);
         }
     }

@@ -35,7 +35,7 @@ public record SeedResult(@Nullable Failure failure, Stats stats, long traceHash)
     public record Stats(
             long events,
             long virtualNanos,
-            long acknowledgedBatches,
+            Traffic traffic,
             long elections,
             long truncations,
             Pressure pressure,
@@ -44,6 +44,11 @@ public record SeedResult(@Nullable Failure failure, Stats stats, long traceHash)
         public int faultCount() {
             return faults.values().stream().mapToInt(Integer::intValue).sum();
         }
+    }
+
+    /** @param transactions how often each kind of event of transactions occurred, by its name in the report */
+    public record Traffic(long acknowledgedBatches, Map<String, Long> transactions) {
+        public static final Traffic NONE = new Traffic(0, Map.of());
     }
 
     /** @param links that held too much, so that leaders were asked to wait; {@code busy}: what was refused for that reason */

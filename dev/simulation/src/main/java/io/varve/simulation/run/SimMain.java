@@ -47,8 +47,11 @@ public final class SimMain implements Callable<Integer> {
             description = "of groups, in every seed; 0 for four in one seed of four")
     private int members;
 
-    @Option(names = "--transactions", description = "add transactional clients to every seed")
-    private boolean transactions;
+    @Option(
+            names = "--transactions",
+            negatable = true,
+            description = "add transactional clients to every seed, or to none (default: to seeds 2, 6, 10 and so on)")
+    private @Nullable Boolean transactions;
 
     @Option(names = "--shrink", description = "look for a smaller schedule that fails, and save it")
     private boolean shrink;
@@ -74,7 +77,7 @@ public final class SimMain implements Callable<Integer> {
         if (plan != null) {
             failed = one(FaultPlan.parse(Files.readString(plan)));
         } else if (seed != null) {
-            failed = one(FaultPlanner.plan(seed, shape()));
+            failed = one(FaultPlanner.plan(seed, shape(seed)));
         } else {
             failed = many();
         }
@@ -85,8 +88,9 @@ public final class SimMain implements Callable<Integer> {
         return 1;
     }
 
-    private Shape shape() {
-        return Shape.USUAL.withMembers(members).withTransactions(transactions);
+    private Shape shape(long ofSeed) {
+        Shape usual = Shape.usual(ofSeed).withMembers(members);
+        return transactions == null ? usual : usual.withTransactions(transactions);
     }
 
     private Campaign.@Nullable Failed one(FaultPlan of) {
@@ -101,7 +105,7 @@ public final class SimMain implements Callable<Integer> {
     }
 
     private Campaign.@Nullable Failed many() throws InterruptedException {
-        Campaign campaign = new Campaign(world, shape());
+        Campaign campaign = new Campaign(world, this::shape);
         Campaign.Failed failed;
         try (CampaignProgress progress = new CampaignProgress(seeds, out)) {
             failed = campaign.run(from, seeds, Math.max(1, threads), progress::show);
@@ -128,7 +132,7 @@ public final class SimMain implements Callable<Integer> {
         out.println("FAILED: seed " + failed.plan().seed() + ", step " + failure.step() + ", " + failure.invariant());
         out.println("  " + failure.text());
         out.println("again with: dev/sim --seed " + found.plan().seed() + (members == 0 ? "" : " --members " + members)
-                + (transactions ? " --transactions" : ""));
+                + (transactions == null ? "" : transactions ? " --transactions" : " --no-transactions"));
     }
 
     private static String text(Campaign.Failed failed) {

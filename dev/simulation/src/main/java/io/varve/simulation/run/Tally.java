@@ -7,6 +7,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
@@ -17,12 +18,14 @@ final class Tally {
     private final long startNanos = System.nanoTime();
     private final List<SeedResult.Stats> all = new ArrayList<>(); // guarded by this
     private final Map<FaultClass, Integer> faults = new EnumMap<>(FaultClass.class); // guarded by this
+    private final Map<String, Long> transactions = new TreeMap<>(); // guarded by this
     private double virtualSeconds; // guarded by this
     private long events; // guarded by this
 
     synchronized void add(SeedResult.Stats stats) {
         all.add(stats);
         stats.faults().forEach((what, count) -> faults.merge(what, count, Integer::sum));
+        stats.traffic().transactions().forEach((what, count) -> transactions.merge(what, count, Long::sum));
         virtualSeconds += stats.virtualNanos() / NANOS;
         events += stats.events();
     }
@@ -70,7 +73,7 @@ final class Tally {
                 "median of a seed: %d events, %.0f virtual s, %d acknowledged batches, %d faults, %d elections",
                 median(SeedResult.Stats::events),
                 median(SeedResult.Stats::virtualNanos) / NANOS,
-                median(SeedResult.Stats::acknowledgedBatches),
+                median(s -> s.traffic().acknowledgedBatches()),
                 median(SeedResult.Stats::faultCount),
                 median(SeedResult.Stats::elections)));
         long truncations = all.stream().mapToLong(SeedResult.Stats::truncations).sum();
@@ -79,7 +82,7 @@ final class Tally {
                 Locale.ROOT,
                 "divergence truncations per 10 seeds: %.1f; acknowledged batches in all: %d; exempted seeds: %d (%.1f %%)",
                 10.0 * truncations / all.size(),
-                all.stream().mapToLong(SeedResult.Stats::acknowledgedBatches).sum(),
+                all.stream().mapToLong(s -> s.traffic().acknowledgedBatches()).sum(),
                 exempted,
                 100.0 * exempted / all.size()));
         lines.add(String.format(
@@ -87,6 +90,12 @@ final class Tally {
                 "per 10 seeds, links held too much %.0f times, and %.0f messages were refused as BUSY",
                 10.0 * all.stream().mapToLong(s -> s.pressure().links()).sum() / all.size(),
                 10.0 * all.stream().mapToLong(s -> s.pressure().busy()).sum() / all.size()));
+        if (!transactions.isEmpty()) {
+            lines.add("transactions in all: "
+                    + transactions.entrySet().stream()
+                            .map(e -> e.getValue() + " " + e.getKey())
+                            .collect(Collectors.joining(", ")));
+        }
         lines.add("faults per 100 seeds: "
                 + faults.entrySet().stream()
                         .map(e -> String.format(Locale.ROOT, "%s %.0f", e.getKey(), 100.0 * e.getValue() / all.size()))

@@ -282,6 +282,14 @@ class TransactionInvariantsTest {
         assertThat(cluster.checker.unhealed()).extracting(Violation::invariant).containsExactly("L10");
     }
 
+    @Test
+    void shouldSeeAnOffsetThatStaysUnstable() {
+        events.offsetFetched(ID, false);
+        assertThat(cluster.checker.unhealed()).extracting(Violation::invariant).containsExactly("L10");
+        events.offsetFetched(ID, true);
+        assertThat(cluster.checker.unhealed()).isEmpty();
+    }
+
     private int open(ProducerIdAndEpoch producer, boolean v2) {
         int transaction = events.begins(ID, producer, v2);
         ongoing(producer);

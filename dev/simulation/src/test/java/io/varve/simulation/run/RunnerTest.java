@@ -11,6 +11,8 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
@@ -36,6 +38,26 @@ class RunnerTest {
     }
 
     @Test
+    void shouldGiveOneSeedInFourTransactionsUnlessAnOptionDecides() {
+        assertThat(seedsWithTransactions("--seeds", "7")).containsExactly(2L, 6L);
+        assertThat(seedsWithTransactions("--seed", "6")).containsExactly(6L);
+        assertThat(seedsWithTransactions("--seeds", "3", "--transactions")).containsExactly(1L, 2L, 3L);
+        assertThat(seedsWithTransactions("--seeds", "3", "--no-transactions")).isEmpty();
+    }
+
+    private List<Long> seedsWithTransactions(String... args) {
+        List<Long> seeds = new ArrayList<>();
+        SeedRun recording = (plan, options) -> {
+            if (plan.shape().transactions()) {
+                seeds.add(plan.seed());
+            }
+            return toy.run(plan, new SeedRun.Options(1, null));
+        };
+        assertThat(sim(recording, new ByteArrayOutputStream(), args)).isZero();
+        return seeds;
+    }
+
+    @Test
     void shouldGiveTheSameTraceForTheSameSeed() {
         for (long seed = 0; seed < 10; seed++) {
             var plan = FaultPlanner.plan(seed, Shape.USUAL);
@@ -47,7 +69,7 @@ class RunnerTest {
 
     @Test
     void shouldMakeEveryFaultHappen() throws InterruptedException {
-        Campaign campaign = new Campaign(toy, Shape.USUAL);
+        Campaign campaign = new Campaign(toy, Shape::usual);
         assertThat(campaign.run(1, 100, 1, tally -> {})).isNull();
         assertThat(campaign.tally().report()).noneMatch(line -> line.contains("never happened"));
     }
@@ -57,9 +79,9 @@ class RunnerTest {
         AtomicLong hash = new AtomicLong();
         SeedRun moody = (plan, options) -> new SeedResult(
                 null,
-                new SeedResult.Stats(1, 1, 0, 0, 0, SeedResult.Pressure.NONE, false, Map.of()),
+                new SeedResult.Stats(1, 1, SeedResult.Traffic.NONE, 0, 0, SeedResult.Pressure.NONE, false, Map.of()),
                 hash.incrementAndGet());
-        Campaign.Failed failed = new Campaign(moody, Shape.USUAL).run(1, 60, 1, tally -> {});
+        Campaign.Failed failed = new Campaign(moody, Shape::usual).run(1, 60, 1, tally -> {});
         assertThat(Objects.requireNonNull(failed).failure().invariant()).isEqualTo("DETERMINISM");
         assertThat(Objects.requireNonNull(failed).plan().seed()).isEqualTo(50);
     }
@@ -81,7 +103,7 @@ class RunnerTest {
     @Test
     void shouldShrinkAPlanToTheFaultsThatMatter() throws InterruptedException {
         SeedRun broken = new ToyWorld(true);
-        Campaign.Failed failed = new Campaign(broken, Shape.USUAL).run(1, 200, 1, tally -> {});
+        Campaign.Failed failed = new Campaign(broken, Shape::usual).run(1, 200, 1, tally -> {});
         List<String> log = new ArrayList<>();
         Campaign.Failed small = new Shrinker(broken, Objects.requireNonNull(failed), 300, log::add).shrink();
         assertThat(small.failure().invariant()).isEqualTo("I3");

@@ -39,7 +39,7 @@ class SimulationTest {
 
     private void runSeeds(long first, long seeds) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.getLong("varve.simulation.seconds", 60));
-        Campaign campaign = new Campaign(world, Shape.USUAL);
+        Campaign campaign = new Campaign(world, Shape::usual);
         Campaign.Failed failed = null;
         for (long done = 0; done < seeds && failed == null && System.nanoTime() < deadline; done += SEEDS_AT_A_TIME) {
             failed = campaign.run(first + done, Math.min(SEEDS_AT_A_TIME, seeds - done), THREADS, tally -> {});
@@ -54,8 +54,8 @@ class SimulationTest {
     @Tag("slow")
     void shouldKeepWhatOnceFailedWithSomeSeed() throws IOException {
         for (String line : lines("seeds.txt")) {
-            FaultPlan plan = FaultPlanner.plan(Long.parseLong(line.split(" ", 2)[0]), Shape.USUAL);
-            check(plan.with(plan.shape().withTransactions(line.endsWith(" transactions"))));
+            Shape shape = Shape.USUAL.withTransactions(line.endsWith(" transactions"));
+            check(FaultPlanner.plan(Long.parseLong(line.split(" ", 2)[0]), shape));
         }
     }
 

@@ -92,7 +92,7 @@ final class ToyWorld implements SeedRun {
                     new SeedResult.Stats(
                             scheduler.executed(),
                             scheduler.now(),
-                            pulses,
+                            new SeedResult.Traffic(pulses, Map.of()),
                             log.elections(),
                             0,
                             SeedResult.Pressure.NONE,
