@@ -55,9 +55,9 @@ final class ScriptedCluster implements AutoCloseable {
     }
 
     /** Returns a key that falls into the only shard of this topic. */
-    static String key(CoordinatorTopic topic) {
+    static String key(CoordinatorTopic topic, String prefix) {
         return IntStream.iterate(0, n -> n + 1)
-                .mapToObj(n -> "billing-" + n)
+                .mapToObj(n -> prefix + n)
                 .filter(name -> topic.shardOf(name) == 0)
                 .findFirst()
                 .orElseThrow();
@@ -92,6 +92,16 @@ final class ScriptedCluster implements AutoCloseable {
         NODES.stream()
                 .filter(other -> other != node)
                 .forEach(other -> world.network().partition(node, other));
+    }
+
+    /** Cuts the leader of the topic's partition off, and waits until every partition that it led has another leader. */
+    void isolateLeader(String topic) {
+        int before = partition(topic).leader();
+        cutOff(before);
+        runUntil("the leaders have changed", () -> image().topics().all().stream()
+                .map(one -> one.partitions().get(0))
+                .allMatch(partition -> partition.hasLeader() && partition.leader() != before));
+        run(2_000);
     }
 
     /** Returns the replica of the topic's leader. */

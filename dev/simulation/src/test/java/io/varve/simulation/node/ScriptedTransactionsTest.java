@@ -38,8 +38,9 @@ import org.junit.jupiter.api.Test;
 class ScriptedTransactionsTest {
     private static final String COORDINATOR = TransactionSettings.TOPIC.name();
     private static final String OFFSETS = GroupCoordinator.TOPIC;
-    private static final String ID = ScriptedCluster.key(TransactionSettings.TOPIC);
-    private static final String GROUP = ScriptedCluster.key(GroupSettings.TOPIC);
+    private static final String ID = ScriptedCluster.key(TransactionSettings.TOPIC, "billing-");
+    private static final String OTHER_ID = ScriptedCluster.key(TransactionSettings.TOPIC, "shipping-");
+    private static final String GROUP = ScriptedCluster.key(GroupSettings.TOPIC, "billing-");
     private static final int TIMEOUT_MILLIS = 4_000;
     private static final int SETTLE_MILLIS = 200;
     private static final long APPEND_TIMEOUT_NANOS = 10_000_000_000L;
@@ -211,6 +212,66 @@ class ScriptedTransactionsTest {
         assertThat(transaction.send(batch)).as("I16: the retry").isEqualTo(first);
     }
 
+    /** In Redpanda, two transactions could each read the other's write. */
+    @Test
+    void shouldShowNoWriteOfTwoConcurrentTransactionsBeforeTheEarlierOneEnds() {
+        Transaction first = new Transaction(init(), true);
+        Transaction second = new Transaction(OTHER_ID, init(OTHER_ID), true);
+        long earlier = first.write(0);
+        long later = second.write(0);
+        assertThat(readCommitted()).as("T15: while both are open").isEmpty();
+
+        second.end(true);
+        assertThat(readCommitted()).as("T15: while the first is open").isEmpty();
+        first.end(true);
+
+        assertThat(readCommitted()).as("I33: the visible offsets").containsExactly(earlier, later);
+    }
+
+    /** Redpanda lost committed writes at a change of leader, and Bufstream's LSO stayed behind them. */
+    @Test
+    void shouldShowACommittedWriteWhoseLeaderIsCutOffBeforeTheMarker() {
+        Transaction transaction = new Transaction(init(), true);
+        long kept = transaction.write(0);
+        identity(transaction.end(true));
+
+        cluster.isolateLeader(TOPIC);
+
+        assertThat(lastStableOffset()).as("T13: the new leader's LSO").isGreaterThan(kept + 1);
+        assertThat(readCommitted()).as("I32: the visible offsets").containsExactly(kept);
+    }
+
+    /** Redpanda showed two records at one offset. */
+    @Test
+    void shouldNeitherAcknowledgeNorShowAWriteWhoseOffsetTheNextLeaderReuses() {
+        Transaction transaction = new Transaction(init(), true);
+        transaction.write(0);
+        cluster.cutOff(cluster.partition(TOPIC).leader());
+        ByteBuffer lost = batch(transaction.producer, 1, true);
+        cluster.events.writes(transaction.number, BatchId.of(lost, 0));
+        List<ClientAnswer> answers = cluster.send(TOPIC, new TransactionRequest.Write(ID, true, produce(lost)));
+        cluster.isolateLeader(TOPIC);
+
+        Transaction other = new Transaction(OTHER_ID, init(OTHER_ID), true);
+        long kept = other.write(0);
+        other.end(true);
+        init();
+
+        assertThat(cluster.await(answers)).as("I15: the old leader's answer").isNotInstanceOf(ClientAnswer.Stored.class);
+        assertThat(readCommitted()).as("I33: the visible offsets").containsExactly(kept);
+    }
+
+    /** Bufstream's InitProducerId could stay unanswered. */
+    @Test
+    void shouldInitializeAnIdWhoseCoordinatorWasCutOffDuringItsTransaction() {
+        Transaction abandoned = new Transaction(init(), true);
+        abandoned.write(0);
+        cluster.isolateLeader(COORDINATOR);
+
+        assertThat(init().epoch()).as("T5: the new epoch").isGreaterThan(abandoned.producer.epoch());
+        assertThat(readCommitted()).as("I33: the visible offsets").isEmpty();
+    }
+
     /** KAFKA-17582: a consumer that rewinds must find the offset of the last commit. */
     @Test
     void shouldRewindToTheLastCommittedOffsetAfterAnAbort() {
@@ -241,15 +302,21 @@ class ScriptedTransactionsTest {
 
     private final class Transaction {
         final ProducerIdAndEpoch producer;
+        final int number;
+        private final String id;
         private final boolean isV2;
-        private final int number;
 
         Transaction(ProducerIdAndEpoch producer, boolean isV2) {
+            this(ID, producer, isV2);
+        }
+
+        Transaction(String id, ProducerIdAndEpoch producer, boolean isV2) {
+            this.id = id;
             this.producer = producer;
             this.isV2 = isV2;
-            this.number = cluster.events.begins(ID, producer, isV2);
+            this.number = cluster.events.begins(id, producer, isV2);
             if (!isV2) {
-                cluster.call(COORDINATOR, new TransactionRequest.Add(ID, producer, List.of(orders)));
+                cluster.call(COORDINATOR, new TransactionRequest.Add(id, producer, List.of(orders)));
             }
         }
 
@@ -265,13 +332,13 @@ class ScriptedTransactionsTest {
 
         ClientAnswer send(ByteBuffer batch) {
             cluster.events.writes(number, BatchId.of(batch, 0));
-            return cluster.call(TOPIC, new TransactionRequest.Write(ID, isV2, produce(batch)));
+            return cluster.call(TOPIC, new TransactionRequest.Write(id, isV2, produce(batch)));
         }
 
         void commitOffset(long offset) {
             CommitOffsetsRequest request = CommitOffsetsRequest.newBuilder()
                     .setGroup(GROUP)
-                    .setTransactionalId(ID)
+                    .setTransactionalId(id)
                     .setProducerId(producer.id())
                     .setProducerEpoch(producer.epoch())
                     .addOffsets(OffsetToCommit.newBuilder()
@@ -288,7 +355,7 @@ class ScriptedTransactionsTest {
             if (commit) {
                 cluster.events.commits(number);
             }
-            return cluster.call(COORDINATOR, new TransactionRequest.End(ID, producer, commit, isV2));
+            return cluster.call(COORDINATOR, new TransactionRequest.End(id, producer, commit, isV2));
         }
     }
 
@@ -309,8 +376,12 @@ class ScriptedTransactionsTest {
     }
 
     private ProducerIdAndEpoch init() {
+        return init(ID);
+    }
+
+    private ProducerIdAndEpoch init(String id) {
         ProducerIdAndEpoch producer =
-                identity(cluster.call(COORDINATOR, new TransactionRequest.Init(ID, TIMEOUT_MILLIS, null)));
+                identity(cluster.call(COORDINATOR, new TransactionRequest.Init(id, TIMEOUT_MILLIS, null)));
         cluster.events.initialized(producer);
         return producer;
     }

@@ -11,7 +11,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
-/** Runs one test of the simulator, and says why it fails. */
+/** Runs one test of the simulator, of replication, of storage or of the broker, and says why it fails. */
 final class OneSchedule {
     private OneSchedule() {}
 
@@ -30,7 +30,7 @@ final class OneSchedule {
 
     private static LauncherDiscoveryRequest request(String test) {
         return LauncherDiscoveryRequestBuilder.request()
-                .selectors(selectPackage("io.varve.simulation"))
+                .selectors(selectPackage("io.varve"))
                 .filters(
                         ClassNameFilter.includeClassNamePatterns(".*\\." + test.replaceAll("\\..*", "")),
                         MethodFilter.includeMethodNamePatterns(".*\\." + test.replace('.', '#')))

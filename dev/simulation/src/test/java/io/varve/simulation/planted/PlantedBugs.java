@@ -116,23 +116,34 @@ final class PlantedBugs implements Callable<Integer> {
         }
         String test = ((PlantedBug.Finder.Schedule) finder).test();
         Said said = run(planted, OneSchedule.class, List.of(test));
-        Matcher sentence = SENTENCE.matcher(said.text());
-        if (said.isOk() || !sentence.find()) {
-            System.err.print(said.text());
+        if (said.isOk()) {
             return null;
         }
-        return new Found("schedule", sentence.group());
+        Matcher sentence = SENTENCE.matcher(said.text());
+        if (sentence.find()) {
+            return new Found("schedule", sentence.group());
+        }
+        Said unchanged = run(null, OneSchedule.class, List.of(test));
+        if (!unchanged.isOk()) {
+            System.err.print(test + " fails without the bug too, and does not count:\n" + unchanged.text());
+            return null;
+        }
+        return new Found("schedule", test + ": " + said.text().strip().replaceAll("\\s+", " "));
     }
 
     private @Nullable Found bySeeds(PlantedBug.Finder.Seeds chance, Path planted)
             throws IOException, InterruptedException {
+        List<String> options = new ArrayList<>(chance.options());
+        if (!options.contains("--transactions")) {
+            options.add("--no-transactions");
+        }
         long end = chance.first() + seeds;
         long next = chance.first();
         while (next < end) {
             Said said = run(
                     planted,
                     SimMain.class,
-                    chance.options(),
+                    options,
                     "--from",
                     next,
                     "--seeds",
@@ -145,7 +156,7 @@ final class PlantedBugs implements Callable<Integer> {
                 return null;
             }
             String seed = failed.group("seed");
-            if (run(null, SimMain.class, chance.options(), "--seed", seed).isOk()) {
+            if (run(null, SimMain.class, options, "--seed", seed).isOk()) {
                 return new Found("seed " + seed, failed.group("invariant") + ": " + failed.group("text"));
             }
             System.err.println("seed " + seed + " fails without it, too, and does not count");
