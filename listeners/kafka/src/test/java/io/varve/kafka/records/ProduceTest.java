@@ -90,7 +90,10 @@ class ProduceTest {
             throws IOException {
         start();
 
-        assertThat(client.ask(VERSION, request).errorCounts()).containsOnlyKeys(error);
+        var response = client.ask(VERSION, request);
+
+        assertThat(response.errorCounts()).containsOnlyKeys(error);
+        assertThat(produced(response).baseOffset()).as("0 would be a valid offset").isEqualTo(-1);
         assertThat(node.refused).singleElement().asString().startsWith("KAFKA ");
     }
 
