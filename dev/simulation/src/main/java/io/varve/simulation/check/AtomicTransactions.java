@@ -131,7 +131,10 @@ final class AtomicTransactions extends Invariant {
         } else if (record.hasDecision()) {
             Transaction transaction = truth.latest(record.getDecision().getWriter());
             if (transaction != null && ongoing.remove(transaction) && transaction.decision == Outcome.UNDECIDED) {
-                truth.count(record.getDecision().getCommit() ? "commits" : abortName(record.getDecision().getCause()));
+                truth.count(
+                        record.getDecision().getCommit()
+                                ? "commits"
+                                : abortName(record.getDecision().getCause()));
                 decided(transaction, record.getDecision().getCommit());
             }
         }

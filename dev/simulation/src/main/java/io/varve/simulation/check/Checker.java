@@ -24,6 +24,7 @@ public final class Checker implements WorldEvents, ClientEvents {
 
     private final Evidence evidence;
     private final List<Invariant> invariants;
+    private final List<Invariant> afterEveryEvent; // Calling the empty methods of the others took a tenth of a run.
     private final Liveness liveness;
     private final GroupChecks groups;
     private final SettledGroups settledGroups;
@@ -36,6 +37,8 @@ public final class Checker implements WorldEvents, ClientEvents {
         PositionsStay positions = new PositionsStay(evidence);
         transactions = new TransactionChecks(evidence);
         invariants = transactions.after(all(evidence, positions));
+        afterEveryEvent =
+                invariants.stream().filter(Invariant::overridesTouched).toList();
         settledGroups = new SettledGroups(evidence, positions);
         liveness = new Liveness(evidence);
         groups = new GroupChecks(evidence, invariants);
@@ -397,7 +400,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     }
 
     private void look(ReplicaMirror replica, ReplicaView view) {
-        for (Invariant i : invariants) {
+        for (Invariant i : afterEveryEvent) {
             i.touched(replica, view);
         }
         replica.see(view);

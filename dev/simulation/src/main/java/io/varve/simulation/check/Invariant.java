@@ -6,6 +6,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.replication.AckLevel;
 import io.varve.storage.LogId;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.BiConsumer;
@@ -72,6 +73,12 @@ abstract class Invariant {
 
     /** After an event of a replica; the mirror still has what was seen last time. */
     void touched(ReplicaMirror replica, ReplicaView view) {}
+
+    /** Every invariant extends this class directly. */
+    final boolean overridesTouched() {
+        return Arrays.stream(getClass().getDeclaredMethods())
+                .anyMatch(method -> method.getName().equals("touched"));
+    }
 
     void answered(ReplicaMirror replica, Answer answer) {}
 

@@ -50,8 +50,7 @@ public final class SimTransactionalProducer {
         }
         TransactionWork work = this::randomContent;
         current = new ProducerInstance(
-                this,
-                setup.group().isEmpty() ? work : new Transformer(calls, events, setup, topics.first(), work));
+                this, setup.group().isEmpty() ? work : new Transformer(calls, events, setup, topics.first(), work));
         current.init(null);
     }
 

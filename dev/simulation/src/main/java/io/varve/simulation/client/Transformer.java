@@ -30,7 +30,12 @@ final class Transformer implements TransactionWork {
     private @Nullable Progress committed;
 
     /** @param topic the topic whose first partition is the input */
-    Transformer(RoutedCalls calls, TransactionEvents events, SimTransactionalProducer.Setup setup, String topic, TransactionWork output) {
+    Transformer(
+            RoutedCalls calls,
+            TransactionEvents events,
+            SimTransactionalProducer.Setup setup,
+            String topic,
+            TransactionWork output) {
         this.calls = calls;
         this.fetches = new CommittedFetches(calls, events);
         this.events = events;
@@ -60,7 +65,8 @@ final class Transformer implements TransactionWork {
         calls.call(GroupSettings.TOPIC, group, request, attempts -> attempts < ATTEMPTS, result -> {
             CommittedOffset stored = result.value(CommittedOffset.class);
             if (stored != null) {
-                events.offsetFetched(id, stored.getError().getReason() != ErrorReason.ERROR_REASON_UNSTABLE_OFFSET_COMMIT);
+                events.offsetFetched(
+                        id, stored.getError().getReason() != ErrorReason.ERROR_REASON_UNSTABLE_OFFSET_COMMIT);
             }
             if (stored == null || stored.hasError()) {
                 then.accept(null);

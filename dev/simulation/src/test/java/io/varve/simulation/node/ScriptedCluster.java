@@ -98,9 +98,11 @@ final class ScriptedCluster implements AutoCloseable {
     void isolateLeader(String topic) {
         int before = partition(topic).leader();
         cutOff(before);
-        runUntil("the leaders have changed", () -> image().topics().all().stream()
-                .map(one -> one.partitions().get(0))
-                .allMatch(partition -> partition.hasLeader() && partition.leader() != before));
+        runUntil(
+                "the leaders have changed",
+                () -> image().topics().all().stream()
+                        .map(one -> one.partitions().get(0))
+                        .allMatch(partition -> partition.hasLeader() && partition.leader() != before));
         run(2_000);
     }
 

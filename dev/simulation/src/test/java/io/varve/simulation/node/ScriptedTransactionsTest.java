@@ -257,7 +257,9 @@ class ScriptedTransactionsTest {
         other.end(true);
         init();
 
-        assertThat(cluster.await(answers)).as("I15: the old leader's answer").isNotInstanceOf(ClientAnswer.Stored.class);
+        assertThat(cluster.await(answers))
+                .as("I15: the old leader's answer")
+                .isNotInstanceOf(ClientAnswer.Stored.class);
         assertThat(readCommitted()).as("I33: the visible offsets").containsExactly(kept);
     }
 

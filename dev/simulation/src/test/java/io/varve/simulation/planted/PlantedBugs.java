@@ -140,16 +140,8 @@ final class PlantedBugs implements Callable<Integer> {
         long end = chance.first() + seeds;
         long next = chance.first();
         while (next < end) {
-            Said said = run(
-                    planted,
-                    SimMain.class,
-                    options,
-                    "--from",
-                    next,
-                    "--seeds",
-                    end - next,
-                    "--threads",
-                    threads);
+            Said said =
+                    run(planted, SimMain.class, options, "--from", next, "--seeds", end - next, "--threads", threads);
             Matcher failed = FAILED.matcher(said.text());
             if (!failed.find()) {
                 System.err.print(said.isOk() ? "" : said.text());

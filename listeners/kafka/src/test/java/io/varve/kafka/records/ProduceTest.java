@@ -93,7 +93,9 @@ class ProduceTest {
         var response = client.ask(VERSION, request);
 
         assertThat(response.errorCounts()).containsOnlyKeys(error);
-        assertThat(produced(response).baseOffset()).as("0 would be a valid offset").isEqualTo(-1);
+        assertThat(produced(response).baseOffset())
+                .as("0 would be a valid offset")
+                .isEqualTo(-1);
         assertThat(node.refused).singleElement().asString().startsWith("KAFKA ");
     }
 
