@@ -44,7 +44,7 @@ public final class Diagnostics {
             TransactionOperations transactions,
             PartitionQueries offsets) {
         this.openTransactions =
-                new TransactionExplanations(transactions, offsets, System::currentTimeMillis, Duration.ofSeconds(2));
+                new TransactionExplanations(transactions, offsets, System::currentTimeMillis, Duration.ofSeconds(1));
         this.context = context;
         this.groups = groups;
         this.callerNotices = new CallerNotices(context.image(), groups::offsetsBeyondEnd);

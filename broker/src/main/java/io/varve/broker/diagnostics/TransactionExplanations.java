@@ -25,11 +25,11 @@ import io.varve.proto.v1.TransactionPartition;
 import io.varve.proto.v1.TransactionState;
 import io.varve.transaction.machine.TransactionSettings;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 
@@ -38,7 +38,8 @@ final class TransactionExplanations {
     /** Younger transactions are the ordinary work of producers. */
     private static final long AGE_MIN_MILLIS = 2_000;
 
-    private static final int PARTITIONS_MAX = 20;
+    private static final int ASKED_PARTITIONS_MAX = 1_000;
+    private static final int EXPLAINED_PARTITIONS_MAX = 20;
     private static final int ID_CHARS_MAX = 200;
     private static final String OPEN = "OPEN_TRANSACTION";
 
@@ -47,7 +48,7 @@ final class TransactionExplanations {
     private final LongSupplier nowMillis;
     private final Duration timeout;
 
-    /** @param timeout after which the explanation is given up */
+    /** @param timeout for each call to another node, so that a frozen node does not use up the time of the others */
     TransactionExplanations(
             TransactionOperations transactions, PartitionQueries offsets, LongSupplier nowMillis, Duration timeout) {
         this.timeout = timeout;
@@ -71,7 +72,6 @@ final class TransactionExplanations {
         if (!transactions.isAvailable()) {
             return CompletableFuture.completedFuture(List.of());
         }
-        Caller node = Caller.cluster().during("", "", timeout);
         return ends(topic, partitions, Isolation.ISOLATION_READ_COMMITTED)
                 .thenCombine(
                         ends(topic, partitions, Isolation.ISOLATION_READ_UNCOMMITTED),
@@ -79,12 +79,25 @@ final class TransactionExplanations {
                                 .filter(i -> !stable.get(i).hasError()
                                         && stable.get(i).getOffset()
                                                 < all.get(i).getOffset())
-                                .limit(PARTITIONS_MAX)
-                                .mapToObj(i -> new Search(caller, node, topic, partitions.get(i)).explain())
+                                .limit(ASKED_PARTITIONS_MAX)
+                                .mapToObj(i -> new Search(caller, topic, partitions.get(i)).find())
                                 .toList())
                 .thenCompose(Futures::all)
-                .thenApply(found -> found.stream().flatMap(Optional::stream).toList())
-                .completeOnTimeout(List.of(), timeout.toMillis(), TimeUnit.MILLISECONDS);
+                .thenCompose(found -> Futures.all(found.stream()
+                        .flatMap(Optional::stream)
+                        .filter(one -> ageMillis(one.open) >= AGE_MIN_MILLIS)
+                        .sorted(Comparator.comparingLong(one -> one.open.getStartTimeMs()))
+                        .limit(EXPLAINED_PARTITIONS_MAX)
+                        .map(one -> one.search.explain(one.open).exceptionally(failure -> Optional.empty()))
+                        .toList()))
+                .thenApply(found -> found.stream().flatMap(Optional::stream).toList());
+    }
+
+    private record Oldest(Search search, OpenTransaction open) {}
+
+    /** The node itself searches, because an id that is hidden from the caller must not look lost. */
+    private Caller node() {
+        return Caller.cluster().during("", "", timeout);
     }
 
     private CompletableFuture<List<OffsetResult>> ends(String topic, List<Integer> partitions, Isolation isolation) {
@@ -103,26 +116,21 @@ final class TransactionExplanations {
     /** Follows the oldest open transaction of one partition to its coordinator. */
     private final class Search {
         private final Caller caller;
-        private final Caller node;
         private final String topic;
         private final int partition;
         private final String label;
 
-        /** @param node searches, because an id that is hidden from the caller must not look lost */
-        Search(Caller caller, Caller node, String topic, int partition) {
+        Search(Caller caller, String topic, int partition) {
             this.caller = caller;
-            this.node = node;
             this.topic = topic;
             this.partition = partition;
             this.label = topic + ":" + partition;
         }
 
-        CompletableFuture<Optional<ClusterProblem>> explain() {
+        CompletableFuture<Optional<Oldest>> find() {
             return CompletableFuture.completedFuture(null)
                     .thenCompose(start -> oldest())
-                    .thenCompose(oldest -> oldest.filter(open -> ageMillis(open) >= AGE_MIN_MILLIS)
-                            .map(this::explain)
-                            .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty())))
+                    .thenApply(oldest -> oldest.map(open -> new Oldest(this, open)))
                     .exceptionally(failure -> Optional.empty());
         }
 
@@ -130,7 +138,7 @@ final class TransactionExplanations {
             var request =
                     ListOpenTransactionsRequest.newBuilder().setTopic(topic).setPartition(partition);
             return transactions
-                    .listOpenTransactions(node, request.build())
+                    .listOpenTransactions(node(), request.build())
                     .thenApply(open -> open.getTransactionsList().stream().findFirst());
         }
 
@@ -138,7 +146,7 @@ final class TransactionExplanations {
         private CompletableFuture<Optional<ClusterProblem>> explain(OpenTransaction open) {
             var request = ListTransactionsRequest.newBuilder().addProducerIds(open.getProducerId());
             return transactions
-                    .listTransactions(node, request.build())
+                    .listTransactions(node(), request.build())
                     .thenCompose(ids -> ids.getTransactionsCount() == 0
                             ? CompletableFuture.completedFuture(
                                     ids.getErrorsCount() == 0 ? hanging(open) : unavailable(open, ids.getErrors(0)))
@@ -152,7 +160,7 @@ final class TransactionExplanations {
         private CompletableFuture<TransactionDescription> describe(String id) {
             var request = DescribeTransactionsRequest.newBuilder().addTransactionalIds(id);
             return transactions
-                    .describeTransactions(node, request.build())
+                    .describeTransactions(node(), request.build())
                     .thenApply(found -> found.getTransactions(0));
         }
 
@@ -169,8 +177,7 @@ final class TransactionExplanations {
             }
             String id = found.getTransactionalId();
             boolean isVisible = caller.sees(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TRANSACTIONAL_ID, id);
-            String shown = isVisible ? AclWords.shell(ClientText.escaped(id, ID_CHARS_MAX)) : "ID";
-            String name = isVisible ? "transaction " + shown : anonymous(open);
+            String name = isVisible ? "transaction " + ClientText.escaped(id, ID_CHARS_MAX) : anonymous(open);
             if (found.getState() == TransactionState.TRANSACTION_STATE_ONGOING) {
                 long leftMillis = found.getStartTimeMs() + found.getTimeoutMs() - nowMillis.getAsLong();
                 return problem(
@@ -179,7 +186,7 @@ final class TransactionExplanations {
                         name,
                         "its coordinator aborts it in " + Math.max(0, leftMillis) / 1000
                                 + " s unless its producer ends it",
-                        "wait, or abort it now with `varve transaction abort " + shown + "`");
+                        "wait, or abort it now with `varve transaction abort " + (isVisible ? argument(id) : "ID") + "`");
             }
             boolean isStuck = !part.getMarkerProblem().isEmpty();
             return problem(
@@ -223,6 +230,15 @@ final class TransactionExplanations {
                     1,
                     nextStep);
         }
+    }
+
+    /** Returns the id as a shell needs it, or a placeholder if it is too long or unsafe to print. */
+    private static String argument(String id) {
+        String plain = id.replace('"', ' ').replace('\\', ' ');
+        if (!ClientText.escaped(plain, ID_CHARS_MAX).equals(plain)) {
+            return "ID";
+        }
+        return (id.startsWith("-") ? "-- " : "") + AclWords.shell(id);
     }
 
     private static String anonymous(OpenTransaction open) {

@@ -2,7 +2,9 @@
 package io.varve.broker.diagnostics;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.varve.broker.fixture.SoleNode;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestDataPlane;
@@ -15,6 +17,7 @@ import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.CoordinatorCheck;
+import io.varve.replication.protocol.PartitionState;
 import io.varve.storage.Chunk;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -30,11 +33,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class TransactionExplanationsTest {
+    private static final int PARTITIONS = 22;
+
     private final TestDataPlane data;
     private final TestBroker node;
 
     TransactionExplanationsTest(@TempDir Path path) {
-        data = new TestDataPlane(path);
+        TestDataPlane.Setup setup = new TestDataPlane.Setup();
+        setup.partitions = PARTITIONS;
+        data = new TestDataPlane(path, setup);
         node = new TestBroker(data);
     }
 
@@ -45,8 +52,12 @@ class TransactionExplanationsTest {
     }
 
     private List<ClusterProblem> explain(Caller caller, long nowMillis) {
+        return explain(caller, nowMillis, Duration.ofMinutes(1));
+    }
+
+    private List<ClusterProblem> explain(Caller caller, long nowMillis, Duration timeout) {
         return new TransactionExplanations(
-                        node.broker.transactions(), data.plane.queries(), () -> nowMillis, Duration.ofMinutes(1))
+                        node.broker.transactions(), data.plane.queries(), () -> nowMillis, timeout)
                 .of(caller, data.image.get(), TestDataPlane.NAME, OptionalInt.empty())
                 .join();
     }
@@ -86,6 +97,76 @@ class TransactionExplanationsTest {
 
         producer.end(true);
         assertThat(explain(Caller.cluster(), later)).isEmpty();
+    }
+
+    @Test
+    void shouldFindAnOldTransactionBehindManyPartitionsWithYoungOnes() {
+        new TestProducer(data, "old").send(PARTITIONS - 1, 10);
+        long startMillis = startMillis(PARTITIONS - 1);
+        await().pollDelay(Duration.ofMillis(5)).until(() -> System.currentTimeMillis() > startMillis + 1);
+        TestProducer busy = new TestProducer(data, "busy");
+        for (int partition = 0; partition < PARTITIONS - 1; partition++) {
+            busy.send(partition, 10);
+        }
+
+        assertThat(explain(Caller.cluster(), startMillis + 2_000))
+                .singleElement()
+                .asString()
+                .contains("transaction old");
+        assertThat(explain(Caller.cluster(), startMillis + 60_000))
+                .hasSize(20)
+                .first()
+                .asString()
+                .contains("transaction old");
+    }
+
+    @Test
+    void shouldExplainTheOtherPartitionsWhileOneLeaderIsFrozen() {
+        new TestProducer(data, "billing").send(0, 10);
+        data.leader(1, 2);
+        data.isLeaderFrozen = true;
+
+        assertThat(explain(Caller.cluster(), startMillis(0) + 43_000, Duration.ofMillis(100)))
+                .extracting(ClusterProblem::getReason)
+                .containsExactly("OPEN_TRANSACTION");
+    }
+
+    @Test
+    void shouldPrintAnAbortCommandWithTheExactIdOrAPlaceholder() {
+        List<String> ids = List.of("a\\b \"c\"", "-d", "line\nbreak", "x".repeat(201));
+        for (int i = 0; i < ids.size(); i++) {
+            new TestProducer(data, ids.get(i)).send(i, 10);
+        }
+
+        assertThat(explain(Caller.cluster(), startMillis(3) + 43_000))
+                .extracting(found -> found.getNextStep().replaceAll(".*varve transaction abort |`", ""))
+                .containsExactly("'a\\b \"c\"'", "-- -d", "ID", "ID");
+    }
+
+    @Test
+    void shouldSayWhyTheMarkerOfAnEndedTransactionIsNotWritten() {
+        TestProducer producer = new TestProducer(data, "billing");
+        producer.send(0, 10);
+        long later = startMillis(0) + 43_000;
+        data.partition(0).onMetadata(minIsr(2, 100), SoleNode.ONE).join();
+        data.transactions.parts.local().end("billing", producer.identity(), true, true).join();
+
+        await().pollDelay(Duration.ZERO).untilAsserted(() -> assertThat(explain(Caller.cluster(), later))
+                .singleElement()
+                .satisfies(found -> {
+                    assertThat(found.getReason()).isEqualTo("TRANSACTION_MARKER_PENDING");
+                    assertThat(TransactionExplanations.isNotice(found)).isFalse();
+                    assertThat(found.getMessage()).contains("transaction billing", "min.insync.replicas");
+                    assertThat(found.getNextStep()).contains("`varve partition state orders:0`");
+                }));
+
+        data.partition(0).onMetadata(minIsr(1, 101), SoleNode.ONE).join();
+        await().pollDelay(Duration.ZERO).until(() -> explain(Caller.cluster(), later).isEmpty());
+    }
+
+    private static PartitionState minIsr(int count, int partitionEpoch) {
+        return new PartitionState(
+                1, TestDataPlane.EPOCH, partitionEpoch, List.of(1, 2), List.of(1), List.of(), count, 0);
     }
 
     @Test
