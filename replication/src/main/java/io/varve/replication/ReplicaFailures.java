@@ -35,7 +35,9 @@ final class ReplicaFailures {
         if (cause instanceof DamageException) {
             LOG.error(
                     "partition {} epoch {}: the replica is stopped and serves no reads or writes until it is"
-                            + " rebuilt from the leader: {}",
+                            + " rebuilt from the leader: {}; if no other replica has the records, stop the node and"
+                            + " restore the log's whole directory from a backup, or save the readable records with"
+                            + " varve debug dump-records and recreate the topic",
                     partition.name(),
                     leaderEpoch,
                     cause.getMessage());

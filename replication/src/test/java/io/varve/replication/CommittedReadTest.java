@@ -4,27 +4,39 @@ package io.varve.replication;
 import static io.varve.replication.ReplicaHouse.append;
 import static io.varve.replication.ReplicaHouse.get;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.varve.loop.LoopClock;
+import io.varve.record.BatchHeader;
 import io.varve.record.CoordinatorPosition;
 import io.varve.record.TransactionMarker;
 import io.varve.replication.producer.AbortedRanges;
 import io.varve.storage.AbortedRange;
 import io.varve.storage.Chunk;
+import io.varve.storage.CompactionPass;
+import io.varve.storage.CompactionRequest;
+import io.varve.storage.CompactionSettings;
+import io.varve.storage.LogException;
 import io.varve.storage.LogSettings;
+import io.varve.storage.PartitionLog;
 import io.varve.storage.testkit.SimFs;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -133,6 +145,84 @@ class CommittedReadTest {
         }
     }
 
+    /** The replay finds no ranges for batches that have left the log since they were read. */
+    @Tag("slow")
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldNotDeliverAbortedBatchesThatAreRemovedWhileTheirFileIsRebuilt(boolean isTrimmed) throws Exception { // I33
+        int count = AbortedRanges.RANGES_PER_FILE + 600;
+        LogSettings compacted = SETTINGS.withCompaction(new CompactionSettings(true, 0, 0, Long.MAX_VALUE, 0));
+        SimFs files = new SimFs(1);
+        try (ReplicaHouse house = new ReplicaHouse(files, 0, compacted, LoopClock.SYSTEM)) {
+            Partition partition = house.lead(0, 1);
+            abortMany(partition, count);
+            await().until(() -> countInMemory(partition) == 600);
+            files.flipBit(abortedFiles(files).get(0), 100);
+
+            Readers readers = partition.shell().readers();
+            Deliveries reader;
+            synchronized (readers.aborted()) { // This stops the reader between its batches and their ranges.
+                reader = read(partition, 0, ReadIsolation.COMMITTED);
+                await().until(reader::isRebuilding);
+                if (isTrimmed) {
+                    assertThat(offset(partition.trim(100))).isEqualTo(100);
+                } else {
+                    compact(readers.log());
+                }
+            }
+
+            if (isTrimmed) {
+                assertThat(reader.nextEvent()).asString().startsWith("OFFSET_OUT_OF_RANGE");
+            } else {
+                assertThat(reader.next().nextOffset()).isPositive();
+                assertThat(reader.dataBatches).hasValue(0);
+            }
+        }
+    }
+
+    private static void compact(PartitionLog log) throws LogException {
+        long endOffset = get(log.roll().thenApply(rolled -> log.writtenEndOffset()));
+        try (CompactionPass pass =
+                log.compaction(new CompactionRequest(5000, endOffset, 8 << 20)).orElseThrow()) {
+            while (!pass.isDone()) {
+                pass.step(1 << 20, 5000);
+            }
+        }
+    }
+
+    @Test
+    void shouldStopTheOnlyCopyAtADamagedMarkerUntilItsDirectoryIsRestored() throws Exception { // T17
+        SimFs files = new SimFs(1);
+        long markerEnd;
+        try (ReplicaHouse house = new ReplicaHouse(files, 0, SETTINGS, LoopClock.SYSTEM)) {
+            Partition partition = house.lead(0, 1);
+            write(partition, 1, 0);
+            end(partition, 1, false);
+            markerEnd = partition.status().positions().sizeBytes();
+            for (int i = 0; i < 3; i++) { // A start checks the last batches itself.
+                get(append(partition, TestBatches.sized(1, 20_000, 1_000)));
+            }
+        }
+        Path segment = filesEndingWith(files, ".log").get(0);
+        for (Path snapshot : filesEndingWith(files, ".producers")) {
+            files.delete(snapshot);
+        }
+        byte[] backup = files.contents(segment);
+        files.flipBit(segment, 8 * (markerEnd - 3));
+
+        try (ReplicaHouse house = new ReplicaHouse(files, 0, SETTINGS, LoopClock.SYSTEM)) {
+            Partition partition = house.open(0);
+            assertThatThrownBy(ReplicaHouse.lead(partition, 2)::join).hasMessageContainingAll("rebuilding the producer state", segment + " at byte");
+            await().until(() -> !filesEndingWith(files, "damaged").isEmpty());
+        }
+
+        files.put(segment, backup);
+        files.delete(segment.resolveSibling("damaged"));
+        try (ReplicaHouse house = new ReplicaHouse(files, 0, SETTINGS, LoopClock.SYSTEM)) {
+            assertThat(abortedUpTo(house.lead(0, 3), 2)).containsExactly(new AbortedRange(1, 0, 1));
+        }
+    }
+
     private static void abortMany(Partition partition, int count) {
         CountDownLatch committed = new CountDownLatch(2 * count);
         CompletableFuture<Void> done = new CompletableFuture<>();
@@ -159,8 +249,12 @@ class CommittedReadTest {
     }
 
     private static List<Path> abortedFiles(SimFs files) {
+        return filesEndingWith(files, ".aborted");
+    }
+
+    private static List<Path> filesEndingWith(SimFs files, String suffix) {
         return files.files().keySet().stream()
-                .filter(path -> path.toString().endsWith(".aborted"))
+                .filter(path -> path.toString().endsWith(suffix))
                 .toList();
     }
 
@@ -213,9 +307,28 @@ class CommittedReadTest {
     /** Keeps the deliveries without their batches. */
     private static final class Deliveries implements ReadListener {
         private final BlockingQueue<Object> events = new LinkedBlockingQueue<>();
+        private final AtomicInteger dataBatches = new AtomicInteger();
+        private volatile Thread reading = Thread.currentThread();
+
+        @Override
+        public int permit(int wantedBytes) {
+            reading = Thread.currentThread();
+            return wantedBytes;
+        }
+
+        boolean isRebuilding() {
+            return Stream.of(reading.getStackTrace())
+                    .anyMatch(frame -> frame.getMethodName().equals("rebuild"));
+        }
 
         @Override
         public void onDelivery(Delivery delivery) {
+            ByteBuffer bytes = delivery.batches().nioBuffer();
+            for (int at = 0; at < bytes.limit(); at += BatchHeader.sizeInBytes(bytes, at)) {
+                if (!BatchHeader.isControl(bytes, at) && BatchHeader.recordCount(bytes, at) > 0) {
+                    dataBatches.incrementAndGet();
+                }
+            }
             delivery.batches().release();
             events.add(delivery);
         }
@@ -226,10 +339,14 @@ class CommittedReadTest {
         }
 
         Delivery next() {
+            Object event = nextEvent();
+            assertThat(event).isInstanceOf(Delivery.class);
+            return (Delivery) event;
+        }
+
+        Object nextEvent() {
             try {
-                Object event = events.poll(ReplicaHouse.PATIENCE.toSeconds(), TimeUnit.SECONDS);
-                assertThat(event).isInstanceOf(Delivery.class);
-                return (Delivery) event;
+                return Objects.requireNonNull(events.poll(ReplicaHouse.TIMEOUT.toSeconds(), TimeUnit.SECONDS));
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
             }

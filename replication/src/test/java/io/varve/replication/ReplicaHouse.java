@@ -43,7 +43,7 @@ final class ReplicaHouse implements AutoCloseable {
     private static final Path PATH = Path.of("/data");
     private static final UUID TOPIC = new UUID(7, 7);
     private static final TestNode SOLE = new TestNode();
-    static final Duration PATIENCE = Duration.ofSeconds(10);
+    static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     final SimFs files;
     final List<String> events = new CopyOnWriteArrayList<>();
@@ -83,7 +83,7 @@ final class ReplicaHouse implements AutoCloseable {
         List<Callable<Integer>> tasks = Collections.nCopies(IO_THREADS, allIdle::await);
         try {
             for (Future<Integer> idle : io.invokeAll(tasks)) {
-                idle.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                idle.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             }
         } catch (InterruptedException | ExecutionException | TimeoutException e) {
             throw new IllegalStateException(e);
@@ -152,13 +152,13 @@ final class ReplicaHouse implements AutoCloseable {
     static CompletableFuture<AppendResult> append(Partition partition, Chunk chunk) {
         CompletableFuture<AppendResult> result = new CompletableFuture<>();
         partition.append(new Append(
-                chunk, AckLevel.ALL, Append.ANY_EPOCH, System.nanoTime() + PATIENCE.toNanos(), result::complete));
+                chunk, AckLevel.ALL, Append.ANY_EPOCH, System.nanoTime() + TIMEOUT.toNanos(), result::complete));
         return result;
     }
 
     static <T> T get(CompletableFuture<T> future) {
         try {
-            return future.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            return future.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (InterruptedException | ExecutionException | TimeoutException e) {
             throw new IllegalStateException(e);
         }
