@@ -23,17 +23,6 @@ public record Delivery(
         long readNanos,
         long lastStableOffset,
         List<AbortedRange> aborted) {
-    /** For a log without transactions. */
-    public Delivery(
-            ByteBuf batches,
-            long nextOffset,
-            long highWatermark,
-            long logStartOffset,
-            int leaderEpoch,
-            long readNanos) {
-        this(batches, nextOffset, highWatermark, logStartOffset, leaderEpoch, readNanos, highWatermark, List.of());
-    }
-
     /** The memory that the buffer occupies, which can exceed its size after a read from the disk. */
     public int memoryBytes() {
         return batches.capacity();

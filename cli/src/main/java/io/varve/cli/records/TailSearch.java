@@ -24,22 +24,22 @@ final class TailSearch {
 
     private final Consumer<byte[], byte[]> consumer;
     private final int wanted;
-    private final Duration patience;
+    private final Duration timeout;
 
-    private TailSearch(Consumer<byte[], byte[]> consumer, int wanted, Duration patience) {
+    private TailSearch(Consumer<byte[], byte[]> consumer, int wanted, Duration timeout) {
         this.consumer = consumer;
         this.wanted = wanted;
-        this.patience = patience;
+        this.timeout = timeout;
     }
 
     /** The same plan without what is before the last {@code wanted} records of each partition. */
-    static ReadPlan narrow(VarveClient client, ReadPlan plan, int wanted, Duration patience) {
+    static ReadPlan narrow(VarveClient client, ReadPlan plan, int wanted, Duration timeout) {
         Map<TopicPartition, ReadPlan.Range> ranges = new LinkedHashMap<>();
         try (Consumer<byte[], byte[]> consumer = client.consumer()
                 .isolation(plan.isolation())
                 .onOutOfRange(OutOfRange.FAIL)
                 .build()) {
-            TailSearch search = new TailSearch(consumer, wanted, patience);
+            TailSearch search = new TailSearch(consumer, wanted, timeout);
             plan.ranges().forEach((partition, range) -> {
                 long begin = search.begin(partition, range);
                 if (begin < range.end()) {
@@ -84,8 +84,8 @@ final class TailSearch {
             }
             if (consumer.position(partition) > before) {
                 progressNanos = System.nanoTime();
-            } else if (System.nanoTime() - progressNanos > patience.toNanos()) {
-                throw Reading.silence(partition, consumer.position(partition), end, patience);
+            } else if (System.nanoTime() - progressNanos > timeout.toNanos()) {
+                throw Reading.silence(partition, consumer.position(partition), end, timeout);
             }
         }
         return last;

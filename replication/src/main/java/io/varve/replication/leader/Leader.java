@@ -209,7 +209,7 @@ public final class Leader {
         return refusal != null ? refusal : checks.backpressure(append, settings);
     }
 
-    /** Takes a batch that has arrived or was held; see {@link HeldAppends.Release}. */
+    /** Appends, holds or refuses a batch that has just arrived or was held until now; see {@link HeldAppends.Release}. */
     private AppendResult.@Nullable Rejected judge(Append append, @Nullable CoordinatorPosition admission) {
         AppendResult.Rejected refusal = refusal(append, latestNanos);
         if (refusal != null) {
@@ -306,7 +306,7 @@ public final class Leader {
         int recordCount = chunk.recordCount();
         int sizeBytes = chunk.sizeBytes();
         boolean isTransactional = chunk.isTransactional();
-        // It failed, and logFailed() with the certain ends is on its way.
+        // The log has failed, and logFailed() will report how far it was written and flushed.
         if (!(isTransactional ? stageTransactional(chunk, nowMillis) : log.stage(chunk))) {
             append.completion()
                     .onResult(new AppendResult.Rejected(

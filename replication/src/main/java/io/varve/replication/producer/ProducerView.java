@@ -15,9 +15,4 @@ public record ProducerView(
         int lastSequence,
         long lastSeenMillis,
         int coordinatorEpoch,
-        long transactionFirstOffset) {
-    /** For a producer without transactions. */
-    public ProducerView(long producerId, short epoch, int lastSequence, long lastSeenMillis) {
-        this(producerId, epoch, lastSequence, lastSeenMillis, -1, -1);
-    }
-}
+        long transactionFirstOffset) {}
