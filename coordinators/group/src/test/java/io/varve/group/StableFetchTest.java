@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.ErrorReason;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Fetches of stable offsets (T22). */
 class StableFetchTest extends OffsetsFixture {
@@ -38,6 +41,52 @@ class StableFetchTest extends OffsetsFixture {
         assertThat(fetch.getNow(List.of()))
                 .extracting(one -> one.getError().getReason())
                 .containsExactly(ErrorReason.ERROR_REASON_UNSTABLE_OFFSET_COMMIT);
+    }
+
+    /** An offset that stayed pending would keep every consumer from starting its partition. */
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2, 3})
+    void shouldBecomeStableAfterAnyOrderOfWritesRollbacksAndLoads(long seed) {
+        Random random = new Random(seed);
+        for (int step = 1; step <= 300; step++) {
+            long producer = random.nextInt(3);
+            switch (random.nextInt(10)) {
+                case 0, 1, 2 -> {
+                    commit(producer, 0, step);
+                    while (!questions.isEmpty()) {
+                        admit(1, step);
+                    }
+                }
+                case 3, 4 -> marker(producer, 0, random.nextBoolean(), 1, step);
+                case 5 -> settled(groups.commit(GroupClient.NODE, request(step).build()));
+                case 6, 7 -> log.isHolding = true;
+                case 8 -> endHeldWrite(random.nextBoolean());
+                default -> {
+                    endHeldWrite(random.nextBoolean());
+                    lead();
+                }
+            }
+            if (step % 30 == 0) {
+                endHeldWrite(random.nextBoolean());
+                for (int each = 0; each < 3; each++) {
+                    assertThat(marker(each, 0, random.nextBoolean(), 1, step)).isCompleted();
+                }
+                List<CommittedOffset> found = stable().getNow(List.of());
+                assertThat(found).as("step %d", step).hasSize(1).noneMatch(CommittedOffset::hasError);
+                lead();
+                assertThat(stable()).as("step %d", step).isCompletedWithValue(found);
+            }
+        }
+    }
+
+    private void endHeldWrite(boolean isCommitted) {
+        log.isHolding = false;
+        if (!log.held.isEmpty() && isCommitted) {
+            log.release();
+        } else if (!log.held.isEmpty()) {
+            log.refuse();
+        }
+        loop.runUntilIdle();
     }
 
     @Test
