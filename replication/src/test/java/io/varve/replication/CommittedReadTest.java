@@ -149,7 +149,8 @@ class CommittedReadTest {
     @Tag("slow")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldNotDeliverAbortedBatchesThatAreRemovedWhileTheirFileIsRebuilt(boolean isTrimmed) throws Exception { // I33
+    void shouldNotDeliverAbortedBatchesThatAreRemovedWhileTheirFileIsRebuilt(boolean isTrimmed)
+            throws Exception { // I33
         int count = AbortedRanges.RANGES_PER_FILE + 600;
         LogSettings compacted = SETTINGS.withCompaction(new CompactionSettings(true, 0, 0, Long.MAX_VALUE, 0));
         SimFs files = new SimFs(1);
@@ -212,7 +213,8 @@ class CommittedReadTest {
 
         try (ReplicaHouse house = new ReplicaHouse(files, 0, SETTINGS, LoopClock.SYSTEM)) {
             Partition partition = house.open(0);
-            assertThatThrownBy(ReplicaHouse.lead(partition, 2)::join).hasMessageContainingAll("rebuilding the producer state", segment + " at byte");
+            assertThatThrownBy(ReplicaHouse.lead(partition, 2)::join)
+                    .hasMessageContainingAll("rebuilding the producer state", segment + " at byte");
             await().until(() -> !filesEndingWith(files, "damaged").isEmpty());
         }
 

@@ -139,7 +139,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
             }
             place = store(next);
         }
-        next.outcome().complete(place);
+        complete(() -> next.outcome().complete(place));
         return true;
     }
 
@@ -154,7 +154,20 @@ public final class MockProducer<K, V> implements Producer<K, V> {
             }
             failed(error);
         }
-        next.outcome().completeExceptionally(error);
+        complete(() -> next.outcome().completeExceptionally(error));
+    }
+
+    /** A transaction's sends have only futures, so their dependents are its callbacks. */
+    private void complete(Runnable completion) {
+        if (isTransactional()) {
+            asCallback(completion);
+        } else {
+            completion.run();
+        }
+    }
+
+    private synchronized boolean isTransactional() {
+        return transactional;
     }
 
     /** Returns true if the producer has been closed. */
@@ -173,6 +186,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
 
     @Override
     public synchronized Transaction<K, V> begin() {
+        forbidInCallback("begin");
         requireOpen();
         if (!transactional) {
             throw new IllegalStateException(
@@ -295,19 +309,22 @@ public final class MockProducer<K, V> implements Producer<K, V> {
 
     @Override
     public void send(ProducerRecord<K, V> record, SendCallback callback) {
-        var unused = send(record).whenComplete((place, error) -> {
-            boolean isOutermost = inCallback.add(Thread.currentThread());
-            try {
-                callback.onCompletion(place, (VarveException) error);
-            } finally {
-                if (isOutermost) {
-                    inCallback.remove(Thread.currentThread());
-                }
-            }
-        });
+        var unused = send(record)
+                .whenComplete((place, error) -> asCallback(() -> callback.onCompletion(place, (VarveException) error)));
     }
 
-    private void forbidInCallback(String method) {
+    private void asCallback(Runnable callback) {
+        boolean isOutermost = inCallback.add(Thread.currentThread());
+        try {
+            callback.run();
+        } finally {
+            if (isOutermost) {
+                inCallback.remove(Thread.currentThread());
+            }
+        }
+    }
+
+    void forbidInCallback(String method) {
         if (inCallback.contains(Thread.currentThread())) {
             throw new IllegalStateException(method + " would deadlock inside a send callback");
         }
@@ -418,7 +435,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
         synchronized (this) {
             closed = true;
             if (transaction != null) {
-                transaction.close();
+                transaction.end();
             }
         }
         completeAll();

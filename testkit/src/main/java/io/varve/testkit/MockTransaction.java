@@ -61,6 +61,7 @@ final class MockTransaction<K, V> implements Transaction<K, V> {
 
     @Override
     public void commit() {
+        producer.forbidInCallback("commit");
         producer.flush();
         synchronized (producer) {
             if (failure != null) {
@@ -86,6 +87,7 @@ final class MockTransaction<K, V> implements Transaction<K, V> {
 
     @Override
     public void abort() {
+        producer.forbidInCallback("abort");
         synchronized (producer) {
             if (state == State.COMMITTED || state == State.IN_DOUBT) {
                 throw new IllegalStateException("the transaction " + (state == State.COMMITTED ? "is" : "may have")
@@ -100,6 +102,15 @@ final class MockTransaction<K, V> implements Transaction<K, V> {
 
     @Override
     public void close() {
+        synchronized (producer) {
+            if (state == State.OPEN || state == State.IN_DOUBT) {
+                producer.forbidInCallback("close");
+            }
+            end();
+        }
+    }
+
+    void end() {
         synchronized (producer) {
             closed = true;
             if (state == State.OPEN) {

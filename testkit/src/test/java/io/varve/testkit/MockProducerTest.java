@@ -17,6 +17,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
 class MockProducerTest {
@@ -63,6 +65,22 @@ class MockProducerTest {
 
         assertThat(thrown).singleElement().isInstanceOf(IllegalStateException.class);
         assertThat(held).isCompletedExceptionally();
+    }
+
+    @Test
+    void shouldNotBeginOrEndATransactionInTheCompletionOfASend() {
+        var transaction = producer.transactional().hold().begin();
+        var thrown = transaction
+                .send(ProducerRecord.of("t", "a"))
+                .thenApply(place -> Stream.<ThrowingCallable>of(
+                                transaction::commit, transaction::abort, transaction::close, producer::begin)
+                        .map(call -> catchThrowable(call))
+                        .toList());
+
+        transaction.commit();
+
+        assertThat(thrown.join()).allSatisfy(one -> assertThat(one).hasMessageContaining("would deadlock"));
+        assertThat(producer.history()).hasSize(1);
     }
 
     @Test

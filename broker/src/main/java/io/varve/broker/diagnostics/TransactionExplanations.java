@@ -186,7 +186,8 @@ final class TransactionExplanations {
                         name,
                         "its coordinator aborts it in " + Math.max(0, leftMillis) / 1000
                                 + " s unless its producer ends it",
-                        "wait, or abort it now with `varve transaction abort " + (isVisible ? argument(id) : "ID") + "`");
+                        "wait, or abort it now with `varve transaction abort " + (isVisible ? argument(id) : "ID")
+                                + "`");
             }
             boolean isStuck = !part.getMarkerProblem().isEmpty();
             return problem(

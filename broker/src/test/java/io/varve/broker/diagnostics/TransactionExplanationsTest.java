@@ -56,8 +56,7 @@ class TransactionExplanationsTest {
     }
 
     private List<ClusterProblem> explain(Caller caller, long nowMillis, Duration timeout) {
-        return new TransactionExplanations(
-                        node.broker.transactions(), data.plane.queries(), () -> nowMillis, timeout)
+        return new TransactionExplanations(node.broker.transactions(), data.plane.queries(), () -> nowMillis, timeout)
                 .of(caller, data.image.get(), TestDataPlane.NAME, OptionalInt.empty())
                 .join();
     }
@@ -149,19 +148,25 @@ class TransactionExplanationsTest {
         producer.send(0, 10);
         long later = startMillis(0) + 43_000;
         data.partition(0).onMetadata(minIsr(2, 100), SoleNode.ONE).join();
-        data.transactions.parts.local().end("billing", producer.identity(), true, true).join();
+        data.transactions
+                .parts
+                .local()
+                .end("billing", producer.identity(), true, true)
+                .join();
 
-        await().pollDelay(Duration.ZERO).untilAsserted(() -> assertThat(explain(Caller.cluster(), later))
-                .singleElement()
-                .satisfies(found -> {
-                    assertThat(found.getReason()).isEqualTo("TRANSACTION_MARKER_PENDING");
-                    assertThat(TransactionExplanations.isNotice(found)).isFalse();
-                    assertThat(found.getMessage()).contains("transaction billing", "min.insync.replicas");
-                    assertThat(found.getNextStep()).contains("`varve partition state orders:0`");
-                }));
+        await().pollDelay(Duration.ZERO)
+                .untilAsserted(() -> assertThat(explain(Caller.cluster(), later))
+                        .singleElement()
+                        .satisfies(found -> {
+                            assertThat(found.getReason()).isEqualTo("TRANSACTION_MARKER_PENDING");
+                            assertThat(TransactionExplanations.isNotice(found)).isFalse();
+                            assertThat(found.getMessage()).contains("transaction billing", "min.insync.replicas");
+                            assertThat(found.getNextStep()).contains("`varve partition state orders:0`");
+                        }));
 
         data.partition(0).onMetadata(minIsr(1, 101), SoleNode.ONE).join();
-        await().pollDelay(Duration.ZERO).until(() -> explain(Caller.cluster(), later).isEmpty());
+        await().pollDelay(Duration.ZERO)
+                .until(() -> explain(Caller.cluster(), later).isEmpty());
     }
 
     private static PartitionState minIsr(int count, int partitionEpoch) {

@@ -90,7 +90,8 @@ final class TransactionsAcrossNodes {
             var transactions = TransactionServiceGrpc.newBlockingStub(node.channel());
             InitTransactionsResponse producer = retried(() -> transactions.initTransactions(init));
             retried(() -> node.groups().commitOffsets(offsets(group, producer, committed + 1)));
-            OpenTransaction open = retried(() -> transactions.listOpenTransactions(list).getTransactions(0));
+            OpenTransaction open =
+                    retried(() -> transactions.listOpenTransactions(list).getTransactions(0));
 
             transactions.abortHangingTransaction(AbortHangingTransactionRequest.newBuilder()
                     .setTopic(list.getTopic())
@@ -99,7 +100,8 @@ final class TransactionsAcrossNodes {
                     .setProducerEpoch(open.getProducerEpoch())
                     .build());
 
-            assertThat(transactions.listOpenTransactions(list).getTransactionsList()).isEmpty();
+            assertThat(transactions.listOpenTransactions(list).getTransactionsList())
+                    .isEmpty();
             var fetch = FetchOffsetsRequest.newBuilder().setGroup(group).setRequireStable(true);
             assertThat(node.groups().fetchOffsets(fetch.build()).getOffsetsList())
                     .noneMatch(CommittedOffset::hasError)

@@ -31,7 +31,8 @@ class TransactionsTest {
         states = ProducerStates.decode(ByteBuffer.wrap(VERSION_1));
         assertThat(states.view())
                 .containsExactlyInAnyOrder(
-                        new ProducerView(7, (short) 2, 4, 3000, -1, -1), new ProducerView(9, (short) 0, 0, 2000, -1, -1));
+                        new ProducerView(7, (short) 2, 4, 3000, -1, -1),
+                        new ProducerView(9, (short) 0, 0, 2000, -1, -1));
         assertThat(states.check(7, (short) 2, 3, 2)).isEqualTo(new SequenceVerdict.Duplicate(4, 6));
         assertThat(states.encode().array()).isEqualTo(VERSION_1);
 

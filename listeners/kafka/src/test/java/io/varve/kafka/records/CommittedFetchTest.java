@@ -91,7 +91,8 @@ class CommittedFetchTest {
                         .setIsolationLevel((byte) 1)
                         .setMinBytes(1)
                         .setMaxWaitMs(waitMillis)
-                        .setTopics(List.of(new FetchTopic().setTopic(TestDataPlane.NAME).setPartitions(partitions))));
+                        .setTopics(List.of(
+                                new FetchTopic().setTopic(TestDataPlane.NAME).setPartitions(partitions))));
     }
 
     /** Returns the number of batches, which must follow each other without a gap. */
