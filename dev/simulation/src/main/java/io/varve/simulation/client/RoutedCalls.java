@@ -5,6 +5,8 @@ import io.varve.coordinator.CoordinatorTopic;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.storage.LogId;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -12,11 +14,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends a client's requests to partition leaders, and repeats them after retriable errors. Like a real client, it keeps its metadata until a request
- * fails, so it talks to deposed leaders. <i>Confined to the client's machine.</i>
+ * fails, so it talks to deposed leaders. Some calls also go back to the previous leader, as if a lagging node had supplied the metadata.
+ * <i>Confined to the client's machine.</i>
  */
 public final class RoutedCalls {
     static final long MILLI = 1_000_000L;
     private static final long TIMEOUT_NANOS = 1_500 * MILLI;
+    private static final int ONE_IN_STALE = 8;
     private static final int BACKOFF_MIN_MILLIS = 10;
     private static final int BACKOFF_MAX_MILLIS = 500;
 
@@ -58,6 +62,8 @@ public final class RoutedCalls {
     final ClientHost host;
     private final OperatorView view;
     private final NodeCalls calls;
+    private final Map<LogId, PartitionImage> lastLeaders = new HashMap<>();
+    private final Map<LogId, PartitionImage> previousLeaders = new HashMap<>();
     private MetadataImage image = MetadataImage.EMPTY;
 
     public RoutedCalls(ClientHost host, OperatorView view) {
@@ -118,11 +124,21 @@ public final class RoutedCalls {
             PartitionImage found = id == null
                     ? null
                     : image.partition(id.topicId(), id.partition()).orElse(null);
-            if (found == null || !found.hasLeader()) {
+            if (id == null || found == null || !found.hasLeader()) {
                 retry(null);
             } else {
-                calls.call(found.leader(), request.apply(found.leaderEpoch()), TIMEOUT_NANOS, this::answered);
+                PartitionImage target = target(id, found);
+                calls.call(target.leader(), request.apply(target.leaderEpoch()), TIMEOUT_NANOS, this::answered);
             }
+        }
+
+        private PartitionImage target(LogId id, PartitionImage current) {
+            PartitionImage last = lastLeaders.put(id, current);
+            if (last != null && last.leader() != current.leader()) {
+                previousLeaders.put(id, last);
+            }
+            PartitionImage previous = previousLeaders.get(id);
+            return attempts == 1 && previous != null && host.chance(ONE_IN_STALE) == 0 ? previous : current;
         }
 
         private void answered(@Nullable ClientAnswer answer) {

@@ -292,6 +292,21 @@ class ScriptedTransactionsTest {
                 .isEqualTo(5);
     }
 
+    /** Its successor may have committed a later offset, and the application would process that input again. */
+    @Test
+    void shouldGetNoStableOffsetFromAGroupCoordinatorThatIsCutOff() {
+        Transaction transaction = new Transaction(init(), true);
+        transaction.commitOffset(5);
+        transaction.end(true);
+        assertThat(stableOffset().getOffset()).isEqualTo(5);
+        cluster.cutOff(cluster.partition(OFFSETS).leader());
+
+        List<ClientAnswer> answers = cluster.send(OFFSETS, fetchStableOffset());
+        cluster.run(SETTLE_MILLIS);
+
+        assertThat(answers).as("T22: the answers").isEmpty();
+    }
+
     @Test
     void shouldStoreOnlyOneOfTwoConditionalBatchesForAnOffset() {
         List<ClientAnswer> winner = cluster.send(TOPIC, appendIf(new ProducerIdAndEpoch(900, (short) 0), 0));
@@ -424,9 +439,12 @@ class ScriptedTransactionsTest {
         return ((ClientAnswer.LatestOffset) cluster.call(TOPIC, new TransactionRequest.LastStable(orders))).offset();
     }
 
+    private static ClientRequest fetchStableOffset() {
+        return new TransactionRequest.StableOffset(GROUP, PartitionName.newBuilder().setTopic(TOPIC).build());
+    }
+
     private CommittedOffset stableOffset() {
-        PartitionName partition = PartitionName.newBuilder().setTopic(TOPIC).build();
-        ClientAnswer answer = cluster.call(OFFSETS, new TransactionRequest.StableOffset(GROUP, partition));
+        ClientAnswer answer = cluster.call(OFFSETS, fetchStableOffset());
         return (CommittedOffset) ((ClientAnswer.Value) answer).value();
     }
 
