@@ -440,7 +440,8 @@ class ScriptedTransactionsTest {
     }
 
     private static ClientRequest fetchStableOffset() {
-        return new TransactionRequest.StableOffset(GROUP, PartitionName.newBuilder().setTopic(TOPIC).build());
+        return new TransactionRequest.StableOffset(
+                GROUP, PartitionName.newBuilder().setTopic(TOPIC).build());
     }
 
     private CommittedOffset stableOffset() {
