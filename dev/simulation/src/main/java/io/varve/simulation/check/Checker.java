@@ -36,49 +36,12 @@ public final class Checker implements WorldEvents, ClientEvents {
         evidence = new Evidence(cluster);
         PositionsStay positions = new PositionsStay(evidence);
         transactions = new TransactionChecks(evidence);
-        invariants = transactions.after(all(evidence, positions));
+        invariants = transactions.after(Invariants.all(evidence, positions));
         afterEveryEvent =
                 invariants.stream().filter(Invariant::overridesTouched).toList();
         settledGroups = new SettledGroups(evidence, positions);
         liveness = new Liveness(evidence);
         groups = new GroupChecks(evidence, invariants);
-    }
-
-    /** In the order in which they look: the first to find something is the one that is named. */
-    static List<Invariant> all(Evidence e, PositionsStay positions) {
-        return List.of(
-                new DenseOffsets(e),
-                new OneLeaderPerEpoch(e),
-                new EpochsNeverFall(e),
-                new LogMatching(e),
-                new NoTruncationBelowHighWatermark(e),
-                new StateMachineSafety(e),
-                new CandidateCompleteness(e),
-                new LeaderCompleteness(e),
-                new HighWatermarkRule(e),
-                new OffsetsInOrder(e),
-                new StartBelowCommitted(e),
-                new TrimsStay(e),
-                new FlushedSurvives(e),
-                new MembershipShape(e),
-                new UncleanStaysOut(e),
-                new AckOnlyInEpoch(e),
-                new AckedDurability(e),
-                new StableVisiblePrefix(e),
-                new LatestNeverFalls(e),
-                new ImmutableBatches(e),
-                new Idempotence(e),
-                new ProducerOrder(e),
-                new DefiniteErrorsInvisible(e),
-                new ProducerStateIsFunctionOfLog(e),
-                new DeletedTopicsStayDeleted(e),
-                new MetadataMatching(e),
-                new AccessKept(e),
-                new OneOwner(e),
-                new ReadersApart(e),
-                positions,
-                new MirrorFollowsLog(e),
-                new Bounds(e));
     }
 
     // ---- what came out
@@ -117,6 +80,11 @@ public final class Checker implements WorldEvents, ClientEvents {
         List<Violation> missing = liveness.missing();
         missing = missing.isEmpty() ? settledGroups.missing() : missing;
         return missing.isEmpty() ? transactions.missing() : missing;
+    }
+
+    /** Whether replicas and transactions have recovered from the faults. Requests may be in flight. */
+    public boolean hasRecovered() {
+        return liveness.isInSync() && transactions.haveResumed();
     }
 
     /** The last look, at everything and every file. */

@@ -7,6 +7,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /**
  * What a cluster comes back to by itself once nothing disturbs it (L1-L6, L8, L9): every partition has a leader, everybody
@@ -50,6 +51,11 @@ final class Liveness {
             missing.add(new Violation("L4", null, unfinished + " batches were sent and neither stored nor failed"));
         }
         return missing;
+    }
+
+    /** Whether every partition has a leader, and all its replicas in the ISR. */
+    boolean isInSync() {
+        return missing().stream().map(Violation::invariant).noneMatch(Set.of("L1", "L2")::contains);
     }
 
     private void inSync(PartitionTruth partition, PartitionImage p, MetadataImage image, List<Violation> missing) {

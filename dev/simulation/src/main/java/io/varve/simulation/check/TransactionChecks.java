@@ -37,6 +37,13 @@ final class TransactionChecks implements TransactionEvents {
         return liveness.missing();
     }
 
+    /** Whether the transactions from the time of the faults have ended, and their producers have resumed. */
+    boolean haveResumed() {
+        return liveness.stalled().isEmpty()
+                && liveness.unfinished(transaction -> !transaction.beganAfterFaults)
+                        .isEmpty();
+    }
+
     @Override
     public void staged(long batchId, ByteBuffer batch) {
         truth.staged(batchId, batch);

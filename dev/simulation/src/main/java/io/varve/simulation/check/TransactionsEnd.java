@@ -58,6 +58,13 @@ final class TransactionsEnd {
     List<Violation> missing() {
         List<Violation> found = unfinished(transaction -> true);
         evidence.partitions().forEach(partition -> checkStableOffset(partition, found));
+        found.addAll(stalled());
+        return found;
+    }
+
+    /** Returns a violation for each producer that has not resumed its work since the faults ended. */
+    List<Violation> stalled() {
+        List<Violation> found = new ArrayList<>();
         for (String id : busyIds) {
             boolean hasCommitted = truth.transactions().stream()
                     .anyMatch(one -> one.id.equals(id) && one.beganAfterFaults && one.decision == Outcome.COMMITTED);

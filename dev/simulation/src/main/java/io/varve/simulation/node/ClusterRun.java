@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a whole cluster once: faults and traffic, then healing, then nothing but looking. */
@@ -80,9 +81,9 @@ public final class ClusterRun implements SeedRun {
                 world.begin();
                 world.log().onCommit(this::committed);
                 scheduler.at(START_NANOS, "traffic begins", traffic::begin);
-                until(plan.shape().endNanos() - QUIET_NANOS);
+                until(plan.shape().endNanos() - QUIET_NANOS, checker::hasRecovered);
                 traffic.stopProducing();
-                until(plan.shape().endNanos());
+                until(plan.shape().endNanos(), this::isSettled);
                 if (failure == null && scheduler.executed() < options.maxEvents()) {
                     lookAtTheEnd();
                 }
@@ -117,6 +118,25 @@ public final class ClusterRun implements SeedRun {
                     }
                 }
             }
+        }
+
+        /** A run with transactions stops waiting in the first second in which the condition holds and no request can be in limbo. */
+        private void until(long limitNanos, BooleanSupplier condition) {
+            long nanos =
+                    Math.max(plan.shape().faultsEndNanos() + RequestLimbo.DELAY_MAX_NANOS, scheduler.now() + SECOND);
+            for (; plan.shape().transactions() && nanos < limitNanos; nanos += SECOND) {
+                until(nanos);
+                if (failure != null || condition.getAsBoolean()) {
+                    return;
+                }
+            }
+            until(limitNanos);
+        }
+
+        private boolean isSettled() {
+            return traffic.waiting() == 0
+                    && traffic.waitingForCoordinators() == 0
+                    && checker.unhealed().isEmpty();
         }
 
         private void until(long nanos) {

@@ -11,7 +11,7 @@ import io.varve.simulation.engine.SimRandom;
 final class RequestLimbo {
     private static final long MILLI = 1_000_000L;
     private static final long DELAY_MIN_NANOS = 5 * MILLI;
-    private static final long DELAY_MAX_NANOS = 8_000 * MILLI;
+    static final long DELAY_MAX_NANOS = 8_000 * MILLI;
     private static final long ANSWER_DELAY_MAX_NANOS = 1_500 * MILLI;
     private static final int ONE_IN_MIN = 6;
     private static final int ONE_IN_MAX = 100;
