@@ -38,6 +38,11 @@ record PartitionTransactions(
                         : calls.listAll(request.build()).join());
     }
 
+    /** Returns the partition as commands take it. */
+    String label() {
+        return partition.topic() + ":" + partition.partition();
+    }
+
     /** Returns the transaction that begins at this offset, or throws a {@link CommandFailure}. */
     OpenTransaction at(long firstOffset) {
         return open.getTransactionsList().stream()
@@ -46,7 +51,7 @@ record PartitionTransactions(
                 .orElseThrow(() -> new CommandFailure(
                         ExitStatus.CONFLICT,
                         "INVALID_TXN_STATE",
-                        "no open transaction begins at offset " + firstOffset + " of " + partition,
+                        "no open transaction begins at offset " + firstOffset + " of " + label(),
                         open.getTransactionsCount() == 0
                                 ? "the partition has no open transaction, so there is nothing to abort"
                                 : open.getTransactionsList().stream()
@@ -60,12 +65,14 @@ record PartitionTransactions(
     Optional<String> warning(OpenTransaction transaction) {
         TransactionDescription known = idOf(transaction).orElse(null);
         if (known == null) {
-            return ids.getErrorsList().stream()
-                    .findFirst()
-                    .map(error -> "the transaction may not be hanging, because not every coordinator could be asked: "
-                            + error.getMessage());
+            return Optional.of(
+                    ids.getErrorsCount() > 0
+                            ? "the transaction may not be hanging, because not every coordinator could be asked: "
+                                    + ids.getErrors(0).getMessage()
+                            : "no transactional id that you may describe has this producer; continue only if varve why "
+                                    + label() + " reports HANGING_TRANSACTION");
         }
-        String id = known.getTransactionalId();
+        String id = TransactionReport.id(known);
         return switch (known.getState()) {
             case TRANSACTION_STATE_ONGOING ->
                 Optional.of(
@@ -94,10 +101,10 @@ record PartitionTransactions(
                     one.getProducerId(),
                     one.getProducerEpoch(),
                     Units.span(Math.max(0, nowMillis - one.getStartTimeMs())),
-                    known.map(TransactionDescription::getTransactionalId).orElse("-"),
+                    known.map(TransactionReport::id).orElse("-"),
                     known.map(id -> TransactionReport.word(id.getState())).orElse("unknown"));
         }
-        return "PARTITION " + partition + "   LAST-STABLE-OFFSET " + open.getLastStableOffset() + "   HIGH-WATERMARK "
+        return "PARTITION " + label() + "   LAST-STABLE-OFFSET " + open.getLastStableOffset() + "   HIGH-WATERMARK "
                 + open.getHighWatermark() + "\n\n" + table.render();
     }
 }

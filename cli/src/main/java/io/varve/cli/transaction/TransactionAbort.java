@@ -12,6 +12,7 @@ import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.TransactionMessages;
+import io.varve.proto.AclWords;
 import io.varve.proto.v1.OpenTransaction;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -90,9 +91,10 @@ final class TransactionAbort implements Callable<Integer> {
     }
 
     private String abort(String transactionalId) throws IOException {
+        String shown = AclWords.shell(transactionalId);
         if (!confirmation.given(
                 console,
-                "This aborts the open transaction of " + transactionalId + " and discards its records and offsets.")) {
+                "This aborts the open transaction of " + shown + " and discards its records and offsets.")) {
             return "nothing was done";
         }
         try (VarveClient client = connection.client(console)) {
@@ -103,7 +105,7 @@ final class TransactionAbort implements Callable<Integer> {
                             .abort(transactionalId)
                             .join());
         }
-        return "aborted the transaction of " + transactionalId;
+        return "aborted the transaction of " + shown;
     }
 
     /** T14. */
@@ -117,7 +119,7 @@ final class TransactionAbort implements Callable<Integer> {
             OpenTransaction hanging = found.at(firstOffset);
             found.warning(hanging).ifPresent(warning -> console.err().println("warning: " + warning));
             String subject = "the transaction of producer " + hanging.getProducerId() + " (epoch "
-                    + hanging.getProducerEpoch() + ") at offset " + firstOffset + " of " + in;
+                    + hanging.getProducerEpoch() + ") at offset " + firstOffset + " of " + found.label();
             if (!confirmation.given(console, "This aborts " + subject + ", in that partition only.")) {
                 return "nothing was done";
             }

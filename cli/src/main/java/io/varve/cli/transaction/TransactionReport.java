@@ -3,6 +3,7 @@ package io.varve.cli.transaction;
 
 import io.varve.cli.Table;
 import io.varve.cli.Units;
+import io.varve.proto.AclWords;
 import io.varve.proto.v1.TransactionDescription;
 import io.varve.proto.v1.TransactionPartition;
 import io.varve.proto.v1.TransactionState;
@@ -19,6 +20,11 @@ final class TransactionReport {
 
     private TransactionReport() {}
 
+    /** A producer chooses its id, so it is quoted: it cannot control a terminal, and it can be pasted into a command. */
+    static String id(TransactionDescription one) {
+        return AclWords.shell(one.getTransactionalId());
+    }
+
     static String word(TransactionState state) {
         return state.name()
                 .replaceFirst("^TRANSACTION_STATE_", "")
@@ -30,7 +36,7 @@ final class TransactionReport {
         Table table = new Table("ID", "STATE", ">OPEN-FOR", ">TIMEOUT", ">PRODUCER", ">EPOCH", ">COORDINATOR");
         for (TransactionDescription one : ids) {
             table.row(
-                    one.getTransactionalId(),
+                    id(one),
                     word(one.getState()),
                     OPEN.contains(one.getState()) ? since(one.getStartTimeMs(), nowMillis) : "-",
                     Units.span(one.getTimeoutMs()),
@@ -44,7 +50,7 @@ final class TransactionReport {
     static String describe(TransactionDescription one, long nowMillis) {
         String head = "ID %s   STATE %s   PRODUCER %s   EPOCH %s   TIMEOUT %s   COORDINATOR %s%n%s%n"
                 .formatted(
-                        one.getTransactionalId(),
+                        id(one),
                         word(one.getState()),
                         one.getProducerId(),
                         one.getProducerEpoch(),

@@ -82,7 +82,9 @@ class TransactionReportsTest {
                 .isEmpty();
 
         var unknown = ListTransactionsResponse.newBuilder();
-        assertThat(found(unknown).warning(OPEN)).isEmpty();
+        assertThat(found(unknown).warning(OPEN).orElseThrow())
+                .as("the id may be hidden from the operator")
+                .contains("varve why orders:3");
         unknown.addErrorsBuilder().setMessage("node 2 is down");
         assertThat(found(unknown).warning(OPEN).orElseThrow()).contains("node 2 is down");
     }
@@ -92,6 +94,19 @@ class TransactionReportsTest {
         assertThat(known(TransactionState.TRANSACTION_STATE_ONGOING).table(NOW))
                 .containsPattern("812 +12 +3 +43s +billing-7 +ongoing");
         assertThat(found(ListTransactionsResponse.newBuilder()).table(NOW)).containsPattern("43s +- +unknown");
+    }
+
+    @Test
+    void shouldQuoteAnIdThatCouldControlATerminalOrAShell() {
+        var odd = id(TransactionState.TRANSACTION_STATE_ONGOING).setTransactionalId("a\u001b; b");
+        PartitionTransactions found = found(ListTransactionsResponse.newBuilder().addTransactions(odd));
+
+        assertThat(List.of(
+                        TransactionReport.list(List.of(odd.build()), NOW),
+                        TransactionReport.describe(odd.build(), NOW),
+                        found.table(NOW),
+                        found.warning(OPEN).orElseThrow()))
+                .allSatisfy(text -> assertThat(text).contains("$'a\\" + "u001b; b'").doesNotContain("\u001b"));
     }
 
     private static PartitionTransactions known(TransactionState state) {
