@@ -62,7 +62,7 @@ public final class BatchHeader {
 
     static final int CODEC_MASK = 0x07;
     static final int TIMESTAMP_TYPE_BIT = 0x08;
-    static final int TRANSACTIONAL_BIT = 0x10;
+    public static final int TRANSACTIONAL_BIT = 0x10;
     static final int CONTROL_BIT = 0x20;
     static final int DELETE_HORIZON_BIT = 0x40;
 

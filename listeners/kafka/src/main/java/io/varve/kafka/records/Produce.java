@@ -24,6 +24,7 @@ import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
+import io.varve.record.BatchHeader;
 import io.varve.replication.AppendResult;
 import io.varve.transport.ProduceBatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -50,14 +51,6 @@ public final class Produce implements Handler<ProduceRequestData> {
     private static final short LAST_LEGACY_VERSION = 7;
 
     private static final short FIRST_VERSION_WITH_MESSAGES = 8;
-
-    // Positions in a batch's header.
-    private static final int ATTRIBUTES_AT = 21;
-    private static final int PRODUCER_ID_AT = 43;
-    private static final int PRODUCER_EPOCH_AT = 51;
-    private static final int BASE_SEQUENCE_AT = 53;
-
-    private static final int TRANSACTIONAL_BIT = 0x10;
 
     /** Stands for the node's default timeout. */
     private static final int DEFAULT_TIMEOUT = 0;
@@ -190,7 +183,7 @@ public final class Produce implements Handler<ProduceRequestData> {
                 short version = response.call.version();
                 int size = batch.readableBytes();
                 isTransactional = size >= DefaultRecordBatch.RECORD_BATCH_OVERHEAD
-                        && (batch.getShort(batch.readerIndex() + ATTRIBUTES_AT) & TRANSACTIONAL_BIT) != 0;
+                        && (batch.getShort(batch.readerIndex() + BatchHeader.ATTRIBUTES_AT) & BatchHeader.TRANSACTIONAL_BIT) != 0;
                 ByteBuf copy = response.call
                         .connection()
                         .network()
@@ -219,7 +212,7 @@ public final class Produce implements Handler<ProduceRequestData> {
             if (batch.readableBytes() < DefaultRecordBatch.RECORD_BATCH_OVERHEAD || topic.denial() != null) {
                 return null;
             }
-            long producerId = batch.getLong(at + PRODUCER_ID_AT);
+            long producerId = batch.getLong(at + BatchHeader.PRODUCER_ID_AT);
             if (producerId < 0 || topic.name().length() > TopicNames.MAX_LENGTH) {
                 return null;
             }
@@ -227,8 +220,8 @@ public final class Produce implements Handler<ProduceRequestData> {
             var sent = new UnacknowledgedBatches.Batch(
                     new UnacknowledgedBatches.Key(topic.name(), result.index(), producerId),
                     System.identityHashCode(response.call.connection()),
-                    batch.getShort(at + PRODUCER_EPOCH_AT),
-                    batch.getInt(at + BASE_SEQUENCE_AT));
+                    batch.getShort(at + BatchHeader.PRODUCER_EPOCH_AT),
+                    batch.getInt(at + BatchHeader.BASE_SEQUENCE_AT));
             return new Sequenced(sent, unacknowledged.arrived(sent, mayResume), mayResume);
         }
 
