@@ -14,7 +14,6 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.registration.BrokerEpochs;
 import io.varve.node.registration.BrokerSession;
-import io.varve.proto.v1.ErrorReason;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.LogException;
 import java.io.IOException;
@@ -212,14 +211,17 @@ final class BrokerStep implements NodeStep {
     }
 
     private StartFailure failure(MetadataError error) {
-        boolean duplicate = error.reason() == ErrorReason.ERROR_REASON_DUPLICATE_BROKER_REGISTRATION
-                || error.reason() == ErrorReason.ERROR_REASON_STALE_BROKER_EPOCH;
+        Reason reason = switch (error.reason()) {
+            case ERROR_REASON_DUPLICATE_BROKER_REGISTRATION, ERROR_REASON_STALE_BROKER_EPOCH ->
+                Reason.DUPLICATE_BROKER_REGISTRATION;
+            case ERROR_REASON_UNSUPPORTED_VERSION -> Reason.UNSUPPORTED_VERSION;
+            default -> Reason.UNKNOWN_SERVER_ERROR;
+        };
         String hint = error.hint().isEmpty()
                 ? "set node.id to an id other than %d, or stop the other process that uses it"
                         .formatted(config.identity().id())
                 : error.hint();
-        return new StartFailure(
-                duplicate ? Reason.DUPLICATE_BROKER_REGISTRATION : Reason.UNKNOWN_SERVER_ERROR, error.message(), hint);
+        return new StartFailure(reason, error.message(), hint);
     }
 
     private RegisterBroker registration() throws IOException {

@@ -26,6 +26,7 @@ public final class StartFailure extends Exception {
         INCONSISTENT_CLUSTER_ID(4),
         INCONSISTENT_NODE_ID(4),
         DUPLICATE_BROKER_REGISTRATION(4),
+        UNSUPPORTED_VERSION(4),
         NODES_RUNNING(4),
         ADDRESS_IN_USE(4),
         ADDRESS_UNUSABLE(1),
