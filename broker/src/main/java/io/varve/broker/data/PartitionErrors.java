@@ -112,7 +112,9 @@ final class PartitionErrors {
                 "correct the producer's clock, or let the leader set the timestamps"
                         + " (message.timestamp.type=LogAppendTime)");
         hints.put(RejectReason.UNKNOWN_PRODUCER_ID, "start a new producer epoch once no batches are in flight");
-        hints.put(RejectReason.INVALID_PRODUCER_EPOCH, "close this producer: a newer instance has fenced it");
+        hints.put(
+                RejectReason.INVALID_PRODUCER_EPOCH,
+                "the producer's transaction has timed out or was aborted, or a newer instance has fenced it; varve transaction describe ID shows which");
         hints.put(
                 RejectReason.DISK_FULL,
                 "delete topics, lower their retention, or give the node a larger disk; producers then"

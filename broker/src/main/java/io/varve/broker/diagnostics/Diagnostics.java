@@ -113,7 +113,10 @@ public final class Diagnostics {
     /** A missing coordinator is the explanation, not a failure that the client should retry until its timeout. */
     private CompletableFuture<ExplainResponse> explainGroup(Caller caller, String name) {
         var describe = DescribeGroupsRequest.newBuilder().addGroups(name).setIncludeLag(true);
-        return groups.describeGroups(caller, describe.build())
+        var described = groups.describeGroups(caller, describe.build());
+        var transactions = described.thenCompose(
+                response -> openTransactions.of(caller, context.image().get(), response.getGroups(0)));
+        return described
                 .thenCombineAsync(
                         ClusterSnapshot.takeIfStale(context),
                         (response, stale) -> {
@@ -129,6 +132,7 @@ public final class Diagnostics {
                                             .response(own.getSummary(), own.getProblemsList(), own.getNoticesList()))
                                     .orElse(own);
                         },
-                        context.calls());
+                        context.calls())
+                .thenCombine(transactions, Diagnostics::withTransactions);
     }
 }

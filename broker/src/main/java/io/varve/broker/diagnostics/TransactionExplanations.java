@@ -12,6 +12,7 @@ import io.varve.proto.AclWords;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeTransactionsRequest;
 import io.varve.proto.v1.Error;
+import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.ListOpenTransactionsRequest;
 import io.varve.proto.v1.ListTransactionsRequest;
@@ -26,10 +27,15 @@ import io.varve.proto.v1.TransactionState;
 import io.varve.transaction.machine.TransactionSettings;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 
@@ -40,6 +46,7 @@ final class TransactionExplanations {
 
     private static final int ASKED_PARTITIONS_MAX = 1_000;
     private static final int EXPLAINED_PARTITIONS_MAX = 20;
+    private static final int GROUP_TOPICS_MAX = 20;
     private static final int ID_CHARS_MAX = 200;
     private static final String OPEN = "OPEN_TRANSACTION";
 
@@ -64,9 +71,31 @@ final class TransactionExplanations {
 
     /** The future never fails: a partition whose leader does not answer is left out, because other problems explain it. */
     CompletableFuture<List<ClusterProblem>> of(Caller caller, MetadataImage image, String topic, OptionalInt only) {
+        return of(caller, image, topic, partition -> only.isEmpty() || partition == only.getAsInt());
+    }
+
+    /** Explains the partitions in which a group lags. Its description must include the lag. */
+    CompletableFuture<List<ClusterProblem>> of(Caller caller, MetadataImage image, GroupDescription group) {
+        Map<String, Set<Integer>> lagging = new TreeMap<>();
+        group.getOffsetsList().stream()
+                .filter(at -> at.getLag() > 0 && caller.seesTopic(at.getTopic()))
+                .forEach(at -> lagging.computeIfAbsent(at.getTopic(), topic -> new HashSet<>())
+                        .add(at.getPartition()));
+        return Futures.all(lagging.entrySet().stream()
+                        .limit(GROUP_TOPICS_MAX)
+                        .map(topic -> of(caller, image, topic.getKey(), topic.getValue()::contains))
+                        .toList())
+                .thenApply(found -> found.stream()
+                        .flatMap(List::stream)
+                        .limit(EXPLAINED_PARTITIONS_MAX)
+                        .toList());
+    }
+
+    private CompletableFuture<List<ClusterProblem>> of(
+            Caller caller, MetadataImage image, String topic, IntPredicate isWanted) {
         List<Integer> partitions = image.topic(topic).stream()
                 .flatMap(found -> found.partitions().stream())
-                .filter(one -> one.hasLeader() && (only.isEmpty() || one.partition() == only.getAsInt()))
+                .filter(one -> one.hasLeader() && isWanted.test(one.partition()))
                 .map(PartitionImage::partition)
                 .toList();
         if (!transactions.isAvailable()) {

@@ -11,6 +11,7 @@ import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestProducer;
 import io.varve.broker.security.Caller;
 import io.varve.proto.v1.ClusterProblem;
+import io.varve.proto.v1.GroupDescription;
 import io.varve.record.BatchHeader;
 import io.varve.record.CoordinatorPosition;
 import io.varve.replication.AckLevel;
@@ -96,6 +97,28 @@ class TransactionExplanationsTest {
 
         producer.end(true);
         assertThat(explain(Caller.cluster(), later)).isEmpty();
+    }
+
+    @Test
+    void shouldExplainOnlyThePartitionsInWhichAGroupLags() {
+        TestProducer producer = new TestProducer(data, "billing");
+        GroupDescription.Builder group = GroupDescription.newBuilder();
+        for (int partition = 0; partition < 2; partition++) {
+            producer.send(partition, 10);
+            group.addOffsetsBuilder()
+                    .setTopic(TestDataPlane.NAME)
+                    .setPartition(partition)
+                    .setLag(partition);
+        }
+        long later = startMillis(1) + 43_000;
+        var explanations = new TransactionExplanations(
+                node.broker.transactions(), data.plane.queries(), () -> later, Duration.ofMinutes(1));
+
+        assertThat(explanations
+                        .of(Caller.cluster(), data.image.get(), group.build())
+                        .join())
+                .extracting(ClusterProblem::getSubject)
+                .containsExactly("partition=orders:1");
     }
 
     @Test

@@ -93,8 +93,7 @@ final class TransactionAbort implements Callable<Integer> {
     private String abort(String transactionalId) throws IOException {
         String shown = AclWords.shell(transactionalId);
         if (!confirmation.given(
-                console,
-                "This aborts the open transaction of " + shown + " and discards its records and offsets.")) {
+                console, "This aborts the open transaction of " + shown + " and discards its records and offsets.")) {
             return "nothing was done";
         }
         try (VarveClient client = connection.client(console)) {

@@ -99,14 +99,16 @@ class TransactionReportsTest {
     @Test
     void shouldQuoteAnIdThatCouldControlATerminalOrAShell() {
         var odd = id(TransactionState.TRANSACTION_STATE_ONGOING).setTransactionalId("a\u001b; b");
-        PartitionTransactions found = found(ListTransactionsResponse.newBuilder().addTransactions(odd));
+        PartitionTransactions found =
+                found(ListTransactionsResponse.newBuilder().addTransactions(odd));
 
         assertThat(List.of(
                         TransactionReport.list(List.of(odd.build()), NOW),
                         TransactionReport.describe(odd.build(), NOW),
                         found.table(NOW),
                         found.warning(OPEN).orElseThrow()))
-                .allSatisfy(text -> assertThat(text).contains("$'a\\" + "u001b; b'").doesNotContain("\u001b"));
+                .allSatisfy(
+                        text -> assertThat(text).contains("$'a\\" + "u001b; b'").doesNotContain("\u001b"));
     }
 
     private static PartitionTransactions known(TransactionState state) {

@@ -183,7 +183,9 @@ public final class Produce implements Handler<ProduceRequestData> {
                 short version = response.call.version();
                 int size = batch.readableBytes();
                 isTransactional = size >= DefaultRecordBatch.RECORD_BATCH_OVERHEAD
-                        && (batch.getShort(batch.readerIndex() + BatchHeader.ATTRIBUTES_AT) & BatchHeader.TRANSACTIONAL_BIT) != 0;
+                        && (batch.getShort(batch.readerIndex() + BatchHeader.ATTRIBUTES_AT)
+                                        & BatchHeader.TRANSACTIONAL_BIT)
+                                != 0;
                 ByteBuf copy = response.call
                         .connection()
                         .network()
