@@ -32,6 +32,7 @@ import io.varve.node.config.MembershipConfig;
 import io.varve.node.control.VoterAnswer;
 import io.varve.node.control.VoterPort;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -205,8 +206,7 @@ public final class BrokerSession implements AutoCloseable {
             relieved.complete(null); // whoever asked flushes and marks
         } else if (action instanceof Stop stop) {
             relieved.complete(null);
-            registered.completeExceptionally(
-                    MetadataRejection.notApplied(stop.why().reason(), stop.why().message()));
+            registered.completeExceptionally(new MetadataRejection(stop.why(), Outcome.OUTCOME_NOT_APPLIED));
             owner.mustStop(stop.why());
         }
     }

@@ -67,7 +67,8 @@ class BrokerSessionTest {
             session.start();
 
             assertThatThrownBy(() -> session.registered().get(10, TimeUnit.SECONDS))
-                    .hasCauseInstanceOf(MetadataRejection.class);
+                    .hasCauseInstanceOf(MetadataRejection.class)
+                    .hasMessageContaining("the remedy");
             await().untilAsserted(() -> assertThat(ends).hasSize(1));
         }
     }

@@ -8,9 +8,11 @@ import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.CommandResult.BrokerRegistered;
+import io.varve.metadata.image.MetadataError;
 import io.varve.node.control.VoterAnswer;
 import io.varve.node.control.VoterPort;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -73,7 +75,8 @@ final class FakeVoters implements VoterPort {
     }
 
     private <T> VoterAnswer<T> refused(ErrorReason reason) {
-        return new VoterAnswer.Refused<>(MetadataRejection.notApplied(reason, "as the test wants"), active);
+        MetadataError error = MetadataError.of(reason, "as the test wants", "the remedy");
+        return new VoterAnswer.Refused<>(new MetadataRejection(error, Outcome.OUTCOME_NOT_APPLIED), active);
     }
 
     @Override

@@ -107,12 +107,12 @@ final class BrokerCommands {
             }
         }
         int level = draft.image().featureLevel();
-        if (!c.features().contains(level)) {
+        if (!c.features().contains(level)) { // Release 0.2.0 drops the hint, so the message has the remedy too.
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
                     "node " + c.nodeId() + " supports feature levels "
                             + c.features().min() + " to " + c.features().max() + ", but the cluster is at level "
-                            + level,
+                            + level + ", so the node needs a newer release",
                     "run a release that supports level " + level));
         }
         if (old.isPresent() && !old.get().fenced() && !sameDirectory(old.get(), c)) {
