@@ -9,9 +9,11 @@ from typing import Protocol
 
 from peer_systems import HOME, KAFKA, KafkaClient, VarveClient, ask, run
 
-PRODUCERS = {"transactions-1": 1, "transactions-50": 50}
+PRODUCERS = {"transactions-50": 50, "transactions-1": 1}
 ROWS = [*PRODUCERS, "streams"]
-WARM_UP_SECONDS, SECONDS = 6, 8
+WARM_UP_SECONDS, SECONDS = 8, 8
+# The nodes need this long under 50 producers to compile their code.
+NODE_WARM_UP_SECONDS = 45
 WARM_UP_RECORDS, RECORDS = 1_000_000, 2_000_000
 # The input of the row `streams`: large batches, so that writing it takes little time.
 INPUT = {
@@ -63,11 +65,11 @@ def check_and_delete(client: KafkaClient, topic: str, records: float) -> None:
     client.delete(topic)
 
 
-def commit(bench: Bench, name: str, numbers: Iterable[int]) -> None:
+def commit(bench: Bench, name: str, numbers: Iterable[int], seconds: int) -> None:
     for number in numbers:
         for client in bench.clients:
             topic = bench.topic(client, {})
-            result = generate(bench, client, "commit", [topic, PRODUCERS[name], WARM_UP_SECONDS, SECONDS], 20 << 20)
+            result = generate(bench, client, "commit", [topic, PRODUCERS[name], WARM_UP_SECONDS, seconds], 20 << 20)
             check_and_delete(client, topic, result["records"])
             figures = {figure: result[figure] for figure in ("per_second", "p50", "p99")}
             figures["per_transaction"] = 1000 * result["node_seconds"] / result["transactions"]
@@ -92,10 +94,16 @@ def copy(bench: Bench, numbers: Iterable[int]) -> None:
         client.delete(topic)
 
 
+@functools.cache
+def warm_up_nodes(bench: Bench) -> None:
+    commit(bench, "transactions-50", [0], NODE_WARM_UP_SECONDS)
+
+
 def row(bench: Bench, name: str, runs: int, warm_ups: int) -> None:
     """Runs with a number below 1 warm up the nodes, and are not counted."""
-    numbers = range(1 - warm_ups, runs + 1)
     if name in PRODUCERS:
-        commit(bench, name, numbers)
+        if warm_ups > 0:
+            warm_up_nodes(bench)
+        commit(bench, name, range(1, runs + 1), SECONDS)
     else:
-        copy(bench, numbers)
+        copy(bench, range(1 - warm_ups, runs + 1))
