@@ -53,7 +53,9 @@ import java.util.stream.IntStream;
  */
 final class TransactionIds {
     private static final String TOPIC = "ids";
-    private static final int THREADS = 128;
+    /** Each thread has a stream and a call. A node serves 64 of them at a time on one connection. */
+    private static final int THREADS = 48;
+
     private static final int FETCHES = 200;
     /** These ids cover all 16 shards. */
     private static final int SAMPLED_IDS = 100;
@@ -127,8 +129,9 @@ final class TransactionIds {
         AtomicInteger next = new AtomicInteger();
         Callable<Void> worker = () -> {
             var stream = ProduceServiceGrpc.newBlockingV2Stub(channels.get(leader)).produce();
+            long batches = 0;
             for (int number = next.getAndIncrement(); number < ids; number = next.getAndIncrement()) {
-                commit(stream, number);
+                commit(stream, ++batches, id(number));
                 if (number % 10_000 == 9_999) {
                     System.err.printf(Locale.ROOT, "  %,d of %,d ids%n", number + 1, ids);
                 }
@@ -150,15 +153,15 @@ final class TransactionIds {
                         .build());
     }
 
-    private void commit(BlockingClientCall<ProduceRequest, ProduceResponse> stream, int number) throws Exception {
-        String id = id(number);
-        InitTransactionsResponse producer = retry(() -> init(number % channels.size(), id));
+    private void commit(BlockingClientCall<ProduceRequest, ProduceResponse> stream, long batchNumber, String id)
+            throws Exception {
+        InitTransactionsResponse producer = retry(() -> init((int) (batchNumber % channels.size()), id));
         BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, 256, 256);
         builder.tryAppend(System.currentTimeMillis(), null, new byte[100], List.of());
         ByteBuffer batch = builder.build();
         BatchHeader.setProducer(batch, 0, producer.getProducerId(), (short) producer.getProducerEpoch(), 0, true);
         ProduceRequest request = ProduceRequest.newBuilder()
-                .setNumber(number + 1L)
+                .setNumber(batchNumber)
                 .setTopicId(topicId)
                 .setLeaderEpoch(partition.leaderEpoch())
                 .setAcks(Acks.ACKS_ALL)
