@@ -11,7 +11,14 @@ import org.jspecify.annotations.Nullable;
  * <p><i>confined to the partition loop</i>
  */
 public final class TailCache implements AutoCloseable {
+    /** A chunk also takes about 270 bytes of heap. Without a limit on their number, transaction markers or single records would exhaust it. */
+    private static final int BUDGET_BYTES_PER_CHUNK = 1024;
+
+    /** The limit on the number of chunks is never lower, because so few take little heap. */
+    private static final int CHUNK_LIMIT_MIN = 4096;
+
     private final long budgetBytes;
+    private final long chunkLimit;
     private final ArrayDeque<LogTail> additions = new ArrayDeque<>();
     private long sizeBytes;
 
@@ -20,6 +27,7 @@ public final class TailCache implements AutoCloseable {
             throw new IllegalArgumentException("budgetBytes " + budgetBytes + " is negative");
         }
         this.budgetBytes = budgetBytes;
+        this.chunkLimit = Math.max(CHUNK_LIMIT_MIN, budgetBytes / BUDGET_BYTES_PER_CHUNK);
     }
 
     /** The tail of one more log, empty. */
@@ -53,7 +61,7 @@ public final class TailCache implements AutoCloseable {
     }
 
     private void evictTo(long limitBytes) {
-        while (sizeBytes > limitBytes) {
+        while (sizeBytes > limitBytes || additions.size() > chunkLimit) {
             @Nullable LogTail oldest = additions.poll();
             if (oldest == null) {
                 throw new IllegalStateException("the tail cache counts " + sizeBytes + " bytes but has no chunk");

@@ -50,6 +50,18 @@ class TailCacheTest {
     }
 
     @Test
+    void shouldKeepOnlyOneSmallChunkForEachKibibyteOfItsBudget() {
+        try (TailCache cache = new TailCache(5_000 * 1024)) {
+            LogTail tail = cache.newTail();
+            for (int i = 0; i < 5_010; i++) {
+                add(tail, i);
+            }
+            assertThat(tail.size()).isEqualTo(5_000);
+            assertThat(tail.startOffset(5_010)).isEqualTo(10);
+        }
+    }
+
+    @Test
     void shouldFindEveryOffsetOfARingThatHasTurned() {
         try (TailCache cache = new TailCache(20L * SIZE)) {
             LogTail tail = cache.newTail();
