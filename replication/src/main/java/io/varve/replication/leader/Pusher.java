@@ -303,7 +303,11 @@ final class Pusher {
         @Override
         public void read(List<Chunk> chunks) {
             boolean mine = reading == this;
-            boolean beyond = mine && !chunks.isEmpty() && chunks.get(0).baseOffset() > nextOffset;
+            // A read returns nothing if the log start offset has reached the end of the log.
+            long firstOffset = chunks.isEmpty()
+                    ? epoch.log.logStartOffset()
+                    : chunks.get(0).baseOffset();
+            boolean beyond = mine && firstOffset > nextOffset;
             boolean wanted = mine
                     && !chunks.isEmpty()
                     && chunks.get(0).baseOffset() <= nextOffset
