@@ -27,6 +27,7 @@
     <module>coordinators/runtime</module>
     <module>coordinators/group</module>
     <module>coordinators/transaction</module>
+    <module>coordinators/queue</module>
     <module>broker</module>
     <module>listeners/grpc</module>
     <module>listeners/kafka</module>
@@ -159,6 +160,11 @@
       <dependency>
         <groupId>io.varve</groupId>
         <artifactId>varve-transaction-coordinator</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.varve</groupId>
+        <artifactId>varve-queue-coordinator</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

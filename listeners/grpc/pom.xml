@@ -19,6 +19,10 @@
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-queue-coordinator</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-broker</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

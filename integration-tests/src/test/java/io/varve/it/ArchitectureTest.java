@@ -39,6 +39,7 @@ class ArchitectureTest {
             "coordinator",
             "group",
             "transaction",
+            "queue",
             "broker");
 
     private static final String[] LISTENERS = {"io.varve.grpc..", "io.varve.kafka.."};
@@ -55,6 +56,7 @@ class ArchitectureTest {
             Map.entry("coordinator", List.of("loop", "proto", "record")),
             Map.entry("group", List.of("loop", "proto", "record", "coordinator")),
             Map.entry("transaction", List.of("loop", "proto", "record", "coordinator")),
+            Map.entry("queue", List.of("loop", "proto", "record", "coordinator")),
             Map.entry(
                     "broker",
                     List.of(
@@ -67,7 +69,8 @@ class ArchitectureTest {
                             "metadata",
                             "coordinator",
                             "group",
-                            "transaction")),
+                            "transaction",
+                            "queue")),
             Map.entry("grpc", LISTENER),
             Map.entry("kafka", LISTENER),
             Map.entry("client", List.of("proto", "record", "transport")),
@@ -84,6 +87,7 @@ class ArchitectureTest {
                             "coordinator",
                             "group",
                             "transaction",
+                            "queue",
                             "broker",
                             "grpc",
                             "kafka")),
@@ -99,6 +103,7 @@ class ArchitectureTest {
                             "coordinator",
                             "group",
                             "transaction",
+                            "queue",
                             "broker",
                             "client",
                             "node")),
@@ -173,6 +178,8 @@ class ArchitectureTest {
                 "io.varve.metadata.stream..",
                 "io.varve.coordinator.core..",
                 "io.varve.transaction.machine..",
+                "io.varve.queue.core..",
+                "io.varve.queue.state..",
                 PRODUCER_CORE,
                 MEMBER_CORE
             })

@@ -25,8 +25,11 @@ public record FeatureRange(int min, int max) {
     /** From here on logs may contain transactions, and leaders check the condition of a conditional append (T24). */
     public static final int TRANSACTIONS = 5;
 
+    /** From here on there are queues, group configs and the topic config {@code delayed.delivery} (Q23). */
+    public static final int QUEUES = 6;
+
     /** What this software understands. */
-    public static final FeatureRange SUPPORTED = new FeatureRange(1, KAFKA_TOPICS);
+    public static final FeatureRange SUPPORTED = new FeatureRange(1, QUEUES);
 
     public boolean contains(int level) {
         return min <= level && level <= max;
