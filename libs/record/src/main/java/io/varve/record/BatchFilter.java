@@ -106,7 +106,7 @@ public final class BatchFilter {
         return finished(b, 0);
     }
 
-    private static ByteBuffer finished(ByteBuffer b, int count) {
+    static ByteBuffer finished(ByteBuffer b, int count) {
         b.putInt(BatchHeader.LENGTH_AT, b.limit() - BatchHeader.PREFIX_BYTES);
         b.putInt(BatchHeader.RECORD_COUNT_AT, count);
         b.putInt(BatchHeader.CRC_AT, BatchHeader.computeCrc(b, 0));

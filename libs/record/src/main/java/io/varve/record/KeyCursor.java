@@ -4,14 +4,17 @@ package io.varve.record;
 import java.nio.ByteBuffer;
 
 /**
- * The keys of one batch, and where its records lie, without an object for each: what compaction looks at. Records come as they are stored, so that those
- * that stay can be copied as they are.
+ * Reads the keys, headers and positions of one batch's records without an object for each, for compaction and for queues. Records come as they are
+ * stored, so that they can be copied as they are.
  *
  * <p>Confined to one thread.
  */
 public final class KeyCursor {
     /** The length of a key that is null. */
     public static final int NO_KEY = -1;
+
+    /** A record has a length, attributes, two deltas, two field lengths and a header count, each of at least one byte. */
+    private static final int RECORD_BYTES_MIN = 7;
 
     private final ByteBuffer records;
     private final int end;
@@ -25,7 +28,10 @@ public final class KeyCursor {
     private int offsetDelta = -1;
     private int keyAt;
     private int keyLength;
-    private boolean tombstone;
+    private int valueAt;
+    private int valueLength;
+    private int headerValueAt;
+    private int headerValueLength;
 
     private KeyCursor(ByteBuffer batch, int at, ByteBuffer records, int from, int end) {
         this.records = records;
@@ -50,6 +56,18 @@ public final class KeyCursor {
         }
         ByteBuffer records = Compression.decompress(codec, batch, from, length, maxDecompressedBytes);
         return new KeyCursor(batch, at, records, 0, records.limit());
+    }
+
+    /**
+     * Returns the number of records, which is safe to size an array with. Must be called before {@link #next}.
+     *
+     * @throws InvalidBatchException if the batch declares more records than its bytes can hold
+     */
+    public int recordCount() {
+        if (count < 0 || count > (end - nextAt) / RECORD_BYTES_MIN) {
+            throw bad("the batch declares " + count + " records, but has only " + (end - nextAt) + " bytes for them");
+        }
+        return count;
     }
 
     /** Reads the next record; false after the last one. */
@@ -81,7 +99,8 @@ public final class KeyCursor {
         }
         keyAt = nextAt;
         nextAt += Math.max(0, keyLength);
-        tombstone = varint(recordEnd) == -1;
+        valueLength = varint(recordEnd);
+        valueAt = nextAt;
         nextAt = recordEnd;
         seen++;
         return true;
@@ -107,7 +126,48 @@ public final class KeyCursor {
 
     /** Whether the record has no value: it says that its key is deleted. */
     public boolean isTombstone() {
-        return tombstone;
+        return valueLength == -1;
+    }
+
+    /**
+     * Looks for the record's last header with this name, whose value {@link #headerValueAt} and {@link #headerValueLength} then describe.
+     *
+     * @param name in UTF-8
+     * @return false if there is no such header, or its value is null
+     * @throws InvalidBatchException if the value or the headers are malformed
+     */
+    public boolean findHeader(byte[] name) {
+        int recordEnd = nextAt;
+        headerValueLength = -1;
+        try {
+            nextAt = valueAt;
+            skipField(valueLength, recordEnd);
+            int headers = varint(recordEnd);
+            if (headers < 0) {
+                throw bad("a record declares " + headers + " headers");
+            }
+            for (int i = 0; i < headers; i++) {
+                int nameLength = varint(recordEnd);
+                int nameAt = skipField(nameLength, recordEnd);
+                int length = varint(recordEnd);
+                int at = skipField(length, recordEnd);
+                if (nameLength == name.length && matches(nameAt, name)) {
+                    headerValueAt = at;
+                    headerValueLength = length;
+                }
+            }
+        } finally {
+            nextAt = recordEnd;
+        }
+        return headerValueLength >= 0;
+    }
+
+    public int headerValueAt() {
+        return headerValueAt;
+    }
+
+    public int headerValueLength() {
+        return headerValueLength;
     }
 
     /** Where the record begins, its length field included. */
@@ -117,6 +177,25 @@ public final class KeyCursor {
 
     int recordEnd() {
         return nextAt;
+    }
+
+    /** Steps over a field of this length, where -1 means null, and returns where it begins. */
+    private int skipField(int length, int limit) {
+        int at = nextAt;
+        if (length < -1 || length > limit - at) {
+            throw bad("a field declares " + length + " bytes, but only " + (limit - at) + " remain in the record");
+        }
+        nextAt += Math.max(0, length);
+        return at;
+    }
+
+    private boolean matches(int at, byte[] name) {
+        for (int i = 0; i < name.length; i++) {
+            if (records.get(at + i) != name[i]) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private int varint(int limit) {

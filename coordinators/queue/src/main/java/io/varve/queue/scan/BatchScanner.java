@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.queue.scan;
+
+import io.varve.queue.core.BatchContents;
+import io.varve.queue.core.QueueSettings;
+import io.varve.record.BatchHeader;
+import io.varve.record.CodecMissingException;
+import io.varve.record.InvalidBatchException;
+import io.varve.record.KeyCursor;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Determines which records of a stored batch a queue delivers. It allocates nothing per record, and does not know which transactions were aborted.
+ * <i>Thread-safe.</i>
+ */
+public final class BatchScanner {
+    /** The header with a record's due time, in milliseconds since the Unix epoch, as text (Q14). */
+    public static final String DELIVER_AT_HEADER = "varve.deliver.at";
+
+    /** A batch whose records are larger is unreadable. Compaction has the same limit. */
+    public static final int MAX_DECOMPRESSED_BYTES = 64 << 20;
+
+    /** A batch with more records is unreadable. This bounds the result of a scan at 20 MiB. */
+    static final int MAX_RECORDS = 1 << 20;
+
+    private static final byte[] DELIVER_AT = DELIVER_AT_HEADER.getBytes(StandardCharsets.UTF_8);
+    private static final long GOLDEN_RATIO = 0x9e3779b97f4a7c15L;
+
+    private BatchScanner() {}
+
+    /** Returns whether {@link #contents} parses the records. Otherwise it reads only the header, and may run on an event loop. */
+    public static boolean needsScan(ByteBuffer batch, int at, QueueSettings.Mode mode) {
+        return hasRecords(batch, at) && (mode.isOrdered() || mode.hasDelays() || hasGaps(batch, at));
+    }
+
+    /**
+     * Describes a whole stored batch.
+     *
+     * @throws CodecMissingException if this process cannot use the codec; the batch is intact, so the read must fail and the records must not die
+     */
+    public static BatchContents contents(ByteBuffer batch, int at, QueueSettings.Mode mode) {
+        if (!needsScan(batch, at, mode)) {
+            return hasRecords(batch, at) ? BatchContents.Whole.ALL : BatchContents.Whole.NONE;
+        }
+        if (BatchHeader.codec(batch, at) == null || BatchHeader.recordCount(batch, at) > MAX_RECORDS) {
+            return BatchContents.Whole.UNREADABLE;
+        }
+        try {
+            return scan(batch, at, mode);
+        } catch (InvalidBatchException malformed) {
+            return BatchContents.Whole.UNREADABLE; // Q10
+        }
+    }
+
+    private static boolean hasRecords(ByteBuffer batch, int at) {
+        return !BatchHeader.isControl(batch, at) && BatchHeader.recordCount(batch, at) != 0; // Q17, Q19
+    }
+
+    private static boolean hasGaps(ByteBuffer batch, int at) {
+        return BatchHeader.recordCount(batch, at) != BatchHeader.lastOffsetDelta(batch, at) + 1L; // Q17
+    }
+
+    private static BatchContents scan(ByteBuffer batch, int at, QueueSettings.Mode mode) {
+        KeyCursor records = KeyCursor.of(batch, at, MAX_DECOMPRESSED_BYTES);
+        int count = records.recordCount();
+        long baseOffset = BatchHeader.baseOffset(batch, at);
+        int[] offsetDeltas = new int[count];
+        long[] keyHashes = new long[count];
+        long[] dueMillis = new long[count];
+        boolean isPlain = !hasGaps(batch, at);
+        for (int i = 0; records.next(); i++) {
+            offsetDeltas[i] = (int) (records.offset() - baseOffset);
+            if (mode.isOrdered() && records.keyLength() != KeyCursor.NO_KEY) { // Q15
+                keyHashes[i] = hash(records.memory(), records.keyAt(), records.keyLength());
+            }
+            if (mode.hasDelays() && records.findHeader(DELIVER_AT)) { // Q14
+                dueMillis[i] = parseMillis(records.memory(), records.headerValueAt(), records.headerValueLength());
+            }
+            isPlain &= keyHashes[i] == 0 && dueMillis[i] == 0;
+        }
+        return isPlain ? BatchContents.Whole.ALL : new BatchContents.Scanned(offsetDeltas, keyHashes, dueMillis);
+    }
+
+    /** Never 0, which stands for no key. The hash is not stored, and two keys with the same hash merely wait for each other. */
+    private static long hash(ByteBuffer bytes, int from, int length) {
+        long hash = mix(length);
+        int end = from + length;
+        int at = from;
+        for (; end - at >= Long.BYTES; at += Long.BYTES) {
+            hash = mix(hash ^ bytes.getLong(at));
+        }
+        long rest = 0;
+        for (; at < end; at++) {
+            rest = rest << Byte.SIZE | (bytes.get(at) & 0xff);
+        }
+        hash = mix(hash ^ rest);
+        return hash == 0 ? 1 : hash;
+    }
+
+    /** One step of SplitMix64: a bijection in which every input bit affects every output bit. */
+    private static long mix(long value) {
+        long mixed = value + GOLDEN_RATIO;
+        mixed = (mixed ^ mixed >>> 30) * 0xbf58476d1ce4e5b9L;
+        mixed = (mixed ^ mixed >>> 27) * 0x94d049bb133111ebL;
+        return mixed ^ mixed >>> 31;
+    }
+
+    /** Returns 0 unless the text is a decimal number that fits into a long, with or without white space around it. */
+    private static long parseMillis(ByteBuffer text, int from, int length) {
+        int at = from;
+        int end = from + length;
+        while (at < end && Character.isWhitespace(text.get(at))) {
+            at++;
+        }
+        while (at < end && Character.isWhitespace(text.get(end - 1))) {
+            end--;
+        }
+        long millis = 0;
+        for (; at < end; at++) {
+            int digit = text.get(at) - '0';
+            if (digit < 0 || digit > 9 || millis > (Long.MAX_VALUE - digit) / 10) {
+                return 0;
+            }
+            millis = millis * 10 + digit;
+        }
+        return millis;
+    }
+}
