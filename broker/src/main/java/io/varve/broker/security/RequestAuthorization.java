@@ -8,8 +8,10 @@ import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Options;
 import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.Scope;
+import io.varve.proto.v1.WorkRequest;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /** The permissions that a {@code varve.v1} request needs, read from the options of its RPC and of its fields. <i>Immutable.</i> */
 public final class RequestAuthorization {
@@ -21,7 +23,9 @@ public final class RequestAuthorization {
     private final NamedResources names;
 
     private RequestAuthorization(Descriptor request) {
-        declared = request.getFile().getServices().stream()
+        // The messages that administer queues are in another file than their service.
+        declared = Stream.of(request.getFile(), WorkRequest.getDescriptor().getFile())
+                .flatMap(file -> file.getServices().stream())
                 .flatMap(service -> service.getMethods().stream())
                 .filter(method -> method.getInputType().equals(request))
                 .map(method -> method.getOptions().getExtension(Options.authorization))

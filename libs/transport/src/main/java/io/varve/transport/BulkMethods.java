@@ -9,7 +9,9 @@ import io.varve.proto.internal.v1.PeerServiceGrpc;
 import io.varve.proto.v1.ConsumeServiceGrpc;
 import io.varve.proto.v1.ProduceResponse;
 import io.varve.proto.v1.ProduceServiceGrpc;
+import io.varve.proto.v1.QueueServiceGrpc;
 import io.varve.proto.v1.SubscribeRequest;
+import io.varve.proto.v1.WorkRequest;
 import java.util.Set;
 
 /**
@@ -21,6 +23,7 @@ public final class BulkMethods {
     public static final Set<String> NAMES = Set.of(
             ProduceServiceGrpc.getProduceMethod().getFullMethodName(),
             ConsumeServiceGrpc.getSubscribeMethod().getFullMethodName(),
+            QueueServiceGrpc.getWorkMethod().getFullMethodName(),
             PeerServiceGrpc.getExchangeMethod().getFullMethodName());
 
     /** Bytes that may wait in a stream before it stops being ready; gRPC's own 32 KiB is less than one batch. */
@@ -51,6 +54,18 @@ public final class BulkMethods {
         return generated.toBuilder(
                         generated.getRequestMarshaller(),
                         new SubscribeBatchesMarshaller(new PayloadReader(allocator, maxBatchesBytes)))
+                .build();
+    }
+
+    /**
+     * @param allocator where parsed payloads come from: exact-size buffers of its preferred kind
+     * @param maxBatchesBytes a message with more bytes of batches is refused before anything is allocated
+     */
+    public static MethodDescriptor<WorkRequest, WorkBatches> work(ByteBufAllocator allocator, int maxBatchesBytes) {
+        MethodDescriptor<WorkRequest, ?> generated = QueueServiceGrpc.getWorkMethod();
+        return generated.toBuilder(
+                        generated.getRequestMarshaller(),
+                        new WorkBatchesMarshaller(new PayloadReader(allocator, maxBatchesBytes)))
                 .build();
     }
 
