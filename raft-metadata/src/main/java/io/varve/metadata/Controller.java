@@ -114,6 +114,15 @@ public final class Controller {
         return onTopic(topic, id -> new AlterConfigs(id, changes), validateOnly);
     }
 
+    /** Applies all changes or none. */
+    public CompletableFuture<Void> alterGroupConfigs(CommandBody.AlterGroupConfigs change, boolean validateOnly) {
+        var result = validateOnly
+                ? CompletableFuture.completedFuture(TopicRequests.dryRun(image.get(), change))
+                        .thenApply(Controller::unlessRefused)
+                : execute(once(change));
+        return result.thenApply(r -> null);
+    }
+
     private CompletableFuture<TopicResult> onTopic(String name, Function<UUID, CommandBody> body, boolean dry) {
         var now = image.get();
         var topic = now.topic(name);

@@ -26,6 +26,10 @@ public record AdminOperations(
         SecurityAdmin security,
         MetadataQueries metadata) {
 
+    public GroupConfigAdmin groupConfigs() {
+        return configs.groups();
+    }
+
     /** @param createOffsetsTopic creates the topic of the group coordinator if it is missing */
     public static AdminOperations create(
             AdminContext context,

@@ -26,9 +26,15 @@ import java.util.concurrent.CompletableFuture;
 public final class ConfigAdmin {
 
     private final AdminContext context;
+    private final GroupConfigAdmin groups;
 
     ConfigAdmin(AdminContext context) {
         this.context = context;
+        this.groups = new GroupConfigAdmin(context);
+    }
+
+    GroupConfigAdmin groups() {
+        return groups;
     }
 
     public DescribeTopicConfigsResponse describeTopicConfigs(Caller caller, DescribeTopicConfigsRequest request) {

@@ -8,6 +8,7 @@ import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
 import io.varve.metadata.command.CommandBody.ActivateController;
 import io.varve.metadata.command.CommandBody.AllocateProducerIds;
 import io.varve.metadata.command.CommandBody.AlterConfigs;
+import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
 import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.BeginShutdown;
@@ -62,6 +63,8 @@ final class BodyCodec {
             return CommandType.COMMAND_TYPE_RESIGN_LEADERSHIP;
         } else if (body instanceof AlterConfigs) {
             return CommandType.COMMAND_TYPE_ALTER_CONFIGS;
+        } else if (body instanceof AlterGroupConfigs) {
+            return CommandType.COMMAND_TYPE_ALTER_GROUP_CONFIGS;
         } else if (body instanceof AllocateProducerIds) {
             return CommandType.COMMAND_TYPE_ALLOCATE_PRODUCER_IDS;
         } else if (body instanceof NoOp) {
@@ -214,6 +217,7 @@ final class BodyCodec {
             case COMMAND_TYPE_DELETE_TOPICS -> TopicBodyCodec.deleteTopics(payload);
             case COMMAND_TYPE_CREATE_PARTITIONS -> TopicBodyCodec.createPartitions(payload);
             case COMMAND_TYPE_ALTER_CONFIGS -> TopicBodyCodec.alterConfigs(payload);
+            case COMMAND_TYPE_ALTER_GROUP_CONFIGS -> TopicBodyCodec.alterGroupConfigs(payload);
             case COMMAND_TYPE_ALTER_PARTITION -> PartitionBodyCodec.alterPartition(payload);
             case COMMAND_TYPE_ELECT_LEADERS -> PartitionBodyCodec.electLeaders(payload);
             case COMMAND_TYPE_ACKNOWLEDGE_DATA_LOSS -> PartitionBodyCodec.acknowledgeDataLoss(payload);

@@ -231,6 +231,32 @@ public sealed interface CommandBody {
         }
     }
 
+    /**
+     * Changes the configs of one group (Q1). A group without configs is forgotten.
+     *
+     * @param changes by name; an empty value restores the default
+     */
+    record AlterGroupConfigs(String group, Mode mode, SortedMap<String, Optional<String>> changes)
+            implements CommandBody {
+        public AlterGroupConfigs {
+            changes = Collections.unmodifiableSortedMap(new TreeMap<>(changes));
+        }
+
+        /** What happens to the configs that the group already has. */
+        public enum Mode {
+            /** Those that the command does not name are kept. */
+            MERGE,
+            /** Those that the command does not name are removed. */
+            REPLACE,
+            /** If there are any, the command succeeds and changes nothing (Q22). */
+            IF_ABSENT
+        }
+
+        public static AlterGroupConfigs deleteAll(String group) {
+            return new AlterGroupConfigs(group, Mode.REPLACE, new TreeMap<>());
+        }
+    }
+
     /** From now on the cluster uses what only nodes of this level understand. */
     record RaiseFeatureLevel(int level) implements CommandBody {}
 

@@ -5,6 +5,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.varve.metadata.command.CommandBody.AlterConfigs;
+import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
+import io.varve.metadata.command.CommandBody.AlterGroupConfigs.Mode;
 import io.varve.metadata.command.CommandBody.CreatePartitions;
 import io.varve.metadata.command.CommandBody.CreateTopics;
 import io.varve.metadata.command.CommandBody.DeleteTopics;
@@ -13,12 +15,16 @@ import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.command.CommandBody.TopicToDelete;
 import io.varve.metadata.image.RecordCodec;
 import io.varve.proto.Uuids;
+import io.varve.proto.metadata.v1.ConfigChange;
+import io.varve.proto.metadata.v1.GroupConfigMode;
 import io.varve.proto.metadata.v1.ReplicaAssignment;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The payloads of commands about topics. */
+/** The payloads of commands about topics and configs. */
 final class TopicBodyCodec {
 
     private TopicBodyCodec() {}
@@ -43,14 +49,16 @@ final class TopicBodyCodec {
                     .addAllAssignments(assignments(c.placement()))
                     .build();
         } else if (body instanceof AlterConfigs c) {
-            var out = io.varve.proto.metadata.v1.AlterConfigs.newBuilder().setTopicId(Uuids.toBytes(c.topicId()));
-            c.changes().forEach((name, value) -> {
-                var change =
-                        io.varve.proto.metadata.v1.ConfigChange.newBuilder().setName(name);
-                value.ifPresent(change::setValue);
-                out.addChanges(change);
-            });
-            return out.build();
+            return io.varve.proto.metadata.v1.AlterConfigs.newBuilder()
+                    .setTopicId(Uuids.toBytes(c.topicId()))
+                    .addAllChanges(changes(c.changes()))
+                    .build();
+        } else if (body instanceof AlterGroupConfigs c) {
+            return io.varve.proto.metadata.v1.AlterGroupConfigs.newBuilder()
+                    .setGroup(c.group())
+                    .setMode(mode(c.mode()))
+                    .addAllChanges(changes(c.changes()))
+                    .build();
         }
         throw new IllegalStateException("unknown command " + body);
     }
@@ -77,13 +85,49 @@ final class TopicBodyCodec {
 
     static AlterConfigs alterConfigs(ByteString payload) throws InvalidProtocolBufferException {
         var in = io.varve.proto.metadata.v1.AlterConfigs.parseFrom(payload);
+        return new AlterConfigs(Uuids.fromBytes(in.getTopicId()), changes(in.getChangesList()));
+    }
+
+    static AlterGroupConfigs alterGroupConfigs(ByteString payload) throws InvalidProtocolBufferException {
+        var in = io.varve.proto.metadata.v1.AlterGroupConfigs.parseFrom(payload);
+        return new AlterGroupConfigs(in.getGroup(), mode(in.getMode()), changes(in.getChangesList()));
+    }
+
+    private static GroupConfigMode mode(Mode mode) {
+        return switch (mode) {
+            case MERGE -> GroupConfigMode.GROUP_CONFIG_MODE_UNSPECIFIED;
+            case REPLACE -> GroupConfigMode.GROUP_CONFIG_MODE_REPLACE;
+            case IF_ABSENT -> GroupConfigMode.GROUP_CONFIG_MODE_IF_ABSENT;
+        };
+    }
+
+    private static Mode mode(GroupConfigMode mode) {
+        return switch (mode) {
+            case GROUP_CONFIG_MODE_UNSPECIFIED -> Mode.MERGE;
+            case GROUP_CONFIG_MODE_REPLACE -> Mode.REPLACE;
+            case GROUP_CONFIG_MODE_IF_ABSENT -> Mode.IF_ABSENT;
+            case UNRECOGNIZED -> throw new IllegalArgumentException("a change of group configs has an unknown mode");
+        };
+    }
+
+    private static List<ConfigChange> changes(SortedMap<String, Optional<String>> changes) {
+        var out = new ArrayList<ConfigChange>();
+        changes.forEach((name, value) -> {
+            var change = ConfigChange.newBuilder().setName(name);
+            value.ifPresent(change::setValue);
+            out.add(change.build());
+        });
+        return out;
+    }
+
+    private static SortedMap<String, Optional<String>> changes(List<ConfigChange> in) {
         var changes = new TreeMap<String, Optional<String>>();
-        for (var c : in.getChangesList()) {
+        for (var c : in) {
             if (changes.put(c.getName(), c.hasValue() ? Optional.of(c.getValue()) : Optional.empty()) != null) {
                 throw new IllegalArgumentException("config " + c.getName() + " occurs twice");
             }
         }
-        return new AlterConfigs(Uuids.fromBytes(in.getTopicId()), changes);
+        return changes;
     }
 
     private static io.varve.proto.metadata.v1.TopicToCreate topic(TopicToCreate t) {

@@ -9,6 +9,7 @@ import io.varve.metadata.image.MetadataRecord.ControllerRecord;
 import io.varve.metadata.image.MetadataRecord.DataLossRecord;
 import io.varve.metadata.image.MetadataRecord.DataLossRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
+import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.ProducerIdsRecord;
@@ -23,6 +24,7 @@ import io.varve.metadata.image.MetadataRecord.UserRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.UUID;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
@@ -43,7 +45,7 @@ public record MetadataImage(
         PSortedMap<Integer, BrokerImage> brokers,
         TopicsImage topics,
         Answered answered,
-        SecurityImage security) {
+        Policies policies) {
 
     /**
      * What must not be given or done twice. *Immutable.*
@@ -51,6 +53,13 @@ public record MetadataImage(
      * @param nextProducerId the first producer id that nobody has been given
      */
     public record Answered(long nextProducerId, RequestsImage requests) {}
+
+    /**
+     * What operators have decided about clients. *Immutable.*
+     *
+     * @param groupConfigs by group id; none is empty
+     */
+    public record Policies(SecurityImage security, PSortedMap<String, GroupConfig> groupConfigs) {}
 
     /** Before the first command. */
     public static final MetadataImage EMPTY = new MetadataImage(
@@ -61,7 +70,7 @@ public record MetadataImage(
             TreePMap.empty(),
             TopicsImage.EMPTY,
             new Answered(0, RequestsImage.EMPTY),
-            SecurityImage.EMPTY);
+            new Policies(SecurityImage.EMPTY, TreePMap.empty()));
 
     /** The first producer id that nobody has been given. */
     public long nextProducerId() {
@@ -70,6 +79,24 @@ public record MetadataImage(
 
     public RequestsImage requests() {
         return answered.requests();
+    }
+
+    public SecurityImage security() {
+        return policies.security();
+    }
+
+    /** The groups that have configs, by id. */
+    public SortedMap<String, GroupConfig> groupConfigs() {
+        return policies.groupConfigs();
+    }
+
+    public boolean hasGroupConfig(String group) {
+        return groupConfigs().containsKey(group);
+    }
+
+    /** The configs of a group; {@link GroupConfig#DEFAULT} if it has none. */
+    public GroupConfig groupConfig(String group) {
+        return groupConfigs().getOrDefault(group, GroupConfig.DEFAULT);
     }
 
     public Optional<BrokerImage> broker(int id) {
@@ -95,7 +122,7 @@ public record MetadataImage(
 
     /** This image with another position: a command that changed nothing still moves it. */
     public MetadataImage at(long nextIndex, long nextTerm) {
-        return new MetadataImage(nextIndex, nextTerm, featureLevel, controller, brokers, topics, answered, security);
+        return new MetadataImage(nextIndex, nextTerm, featureLevel, controller, brokers, topics, answered, policies);
     }
 
     /**
@@ -135,7 +162,7 @@ public record MetadataImage(
         } else if (r instanceof RequestRecord q) {
             return with(new Answered(nextProducerId(), requests().plus(q.index(), q.id(), q.answer())));
         } else if (r instanceof ControllerRecord c) {
-            return new MetadataImage(index, term, featureLevel, c.controller(), brokers, topics, answered, security);
+            return new MetadataImage(index, term, featureLevel, c.controller(), brokers, topics, answered, policies);
         } else if (r instanceof UncleanElectionRecord) {
             return this;
         } else if (r instanceof DataLossRecord d) {
@@ -144,10 +171,13 @@ public record MetadataImage(
             return with(topics.plus(topicOfPartition(d.partition().topicId())
                     .minusDataLoss(d.partition().partition())));
         } else if (r instanceof FeatureRecord f) {
-            return new MetadataImage(index, term, f.level(), controller, brokers, topics, answered, security);
+            return new MetadataImage(index, term, f.level(), controller, brokers, topics, answered, policies);
         } else if (r instanceof OfSecurity fact) {
-            return new MetadataImage(
-                    index, term, featureLevel, controller, brokers, topics, answered, fact.in(security));
+            return with(new Policies(fact.in(security()), policies.groupConfigs()));
+        } else if (r instanceof GroupConfigRecord g) {
+            var all = policies.groupConfigs();
+            var next = g.config().values().isEmpty() ? all.minus(g.group()) : all.plus(g.group(), g.config());
+            return with(new Policies(security(), next));
         }
         throw new IllegalStateException("unknown record " + r);
     }
@@ -180,6 +210,7 @@ public record MetadataImage(
             var answer = requests().answer(e.getValue()).orElseThrow();
             records.add(new RequestRecord(e.getValue(), e.getKey(), answer));
         }
+        var security = security();
         if (security.isDecided()) {
             records.add(new AccessModeRecord(security.mode(), security.secret()));
         }
@@ -187,18 +218,23 @@ public record MetadataImage(
         security.rules().forEach(rule -> records.add(new RuleRecord(rule)));
         security.quotas().forEach((principal, quota) -> records.add(new QuotaRecord(principal, quota)));
         security.revoked().forEach(serial -> records.add(new RevocationRecord(serial)));
+        groupConfigs().forEach((group, config) -> records.add(new GroupConfigRecord(group, config)));
         return records;
     }
 
     private MetadataImage with(PSortedMap<Integer, BrokerImage> nextBrokers) {
-        return new MetadataImage(index, term, featureLevel, controller, nextBrokers, topics, answered, security);
+        return new MetadataImage(index, term, featureLevel, controller, nextBrokers, topics, answered, policies);
     }
 
     private MetadataImage with(TopicsImage nextTopics) {
-        return new MetadataImage(index, term, featureLevel, controller, brokers, nextTopics, answered, security);
+        return new MetadataImage(index, term, featureLevel, controller, brokers, nextTopics, answered, policies);
+    }
+
+    private MetadataImage with(Policies next) {
+        return new MetadataImage(index, term, featureLevel, controller, brokers, topics, answered, next);
     }
 
     private MetadataImage with(Answered next) {
-        return new MetadataImage(index, term, featureLevel, controller, brokers, topics, next, security);
+        return new MetadataImage(index, term, featureLevel, controller, brokers, topics, next, policies);
     }
 }

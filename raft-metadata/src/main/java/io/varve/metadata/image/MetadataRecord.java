@@ -79,6 +79,9 @@ public sealed interface MetadataRecord {
     /** An operator has acknowledged the data-loss notice of this partition. */
     record DataLossRemovedRecord(ReplicaId partition) implements MetadataRecord {}
 
+    /** Replaces all configs of a group. A group without configs is removed. */
+    record GroupConfigRecord(String group, GroupConfig config) implements MetadataRecord {}
+
     /** The answer to a command that must not be executed twice. */
     record RequestRecord(RequestId id, long index, CommandResult answer) implements MetadataRecord {}
 

@@ -9,6 +9,7 @@ import io.varve.metadata.image.MetadataRecord.ControllerRecord;
 import io.varve.metadata.image.MetadataRecord.DataLossRecord;
 import io.varve.metadata.image.MetadataRecord.DataLossRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
+import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.ProducerIdsRecord;
@@ -79,6 +80,10 @@ public final class RecordCodec {
             out.setDataLoss(dataLoss(d.topicId(), d.notice()));
         } else if (r instanceof DataLossRemovedRecord d) {
             out.setDataLossRemoved(replica(d.partition()));
+        } else if (r instanceof GroupConfigRecord g) {
+            out.setGroupConfig(io.varve.proto.metadata.v1.GroupConfigRecord.newBuilder()
+                    .setGroup(g.group())
+                    .addAllConfigs(configs(g.config().values())));
         } else if (r instanceof OfSecurity fact) {
             SecurityCodec.encode(fact, out);
         } else {
@@ -120,6 +125,10 @@ public final class RecordCodec {
             }
             case DATA_LOSS -> dataLoss(in.getDataLoss());
             case DATA_LOSS_REMOVED -> new DataLossRemovedRecord(replica(in.getDataLossRemoved()));
+            case GROUP_CONFIG ->
+                new GroupConfigRecord(
+                        in.getGroupConfig().getGroup(),
+                        GroupConfig.of(configs(in.getGroupConfig().getConfigsList())));
             case SECURITY, USER, USER_REMOVED, RULE, RULE_REMOVED, QUOTA, REVOKED_CERTIFICATE ->
                 SecurityCodec.decode(in);
             case RECORD_NOT_SET ->

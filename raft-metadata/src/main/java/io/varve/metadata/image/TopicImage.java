@@ -4,6 +4,7 @@ package io.varve.metadata.image;
 import io.varve.metadata.image.MetadataRecord.DataLossRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.storage.Durability;
 import java.util.ArrayList;
@@ -51,6 +52,16 @@ public record TopicImage(
     /** Whether the topic is the cluster's own. */
     public boolean internal() {
         return TopicNames.isReserved(name);
+    }
+
+    /** Whether queues hold records back until the time in their header (Q14). */
+    public boolean delayedDelivery() {
+        return Boolean.parseBoolean(configs.get(TopicConfigCatalog.DELAYED_DELIVERY));
+    }
+
+    /** Whether a queue may name this topic as its dead-letter topic (Q22). */
+    public boolean acceptsDeadLetters() {
+        return Boolean.parseBoolean(configs.get(TopicConfigCatalog.DEAD_LETTERS_ENABLE));
     }
 
     /** All facts about it, in the order in which they make it. */

@@ -3,6 +3,7 @@ package io.varve.metadata.machine;
 
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
+import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.OfSecurity;
@@ -45,6 +46,9 @@ public final class FeatureLevels {
         if (body instanceof AcknowledgeDataLoss) {
             return below(image, FeatureRange.DATA_LOSS_NOTICES);
         }
+        if (body instanceof AlterGroupConfigs) {
+            return queueRefusal(image);
+        }
         return isNew ? refusal(image) : Optional.empty();
     }
 
@@ -53,13 +57,23 @@ public final class FeatureLevels {
         return below(image, FeatureRange.MOVES);
     }
 
+    /** Why the cluster cannot have queues yet (Q23); empty if it can. */
+    public static Optional<MetadataError> queueRefusal(MetadataImage image) {
+        return below(image, FeatureRange.QUEUES);
+    }
+
     /**
      * Why a topic cannot have this name or these configs until the feature level is raised; empty if the level is no obstacle. The
      * machine refuses them too, but in the words of the previous release, which name no way out.
      */
     public static Optional<MetadataError> refusal(MetadataImage image, String topic, Map<String, String> configs) {
         int level = image.featureLevel();
-        int needed = FeatureRange.KAFKA_TOPICS;
+        return topicRefusal(level, FeatureRange.KAFKA_TOPICS, topic, configs)
+                .or(() -> topicRefusal(level, FeatureRange.QUEUES, topic, configs));
+    }
+
+    private static Optional<MetadataError> topicRefusal(
+            int level, int needed, String topic, Map<String, String> configs) {
         String why = " needs feature level " + needed + ", and the cluster is at level " + level;
         if (TopicNames.problemAt(level, topic).isPresent()
                 && TopicNames.problemAt(needed, topic).isEmpty()) {

@@ -2,8 +2,11 @@
 package io.varve.metadata.machine;
 
 import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
+import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
@@ -28,7 +31,22 @@ public final class ImageInvariants {
                 }
             }
         }
-        return Optional.empty();
+        return image.groupConfigs().keySet().stream()
+                .flatMap(group -> groupViolation(image, group).stream())
+                .findFirst();
+    }
+
+    /** Q1, Q23: the configs of groups are valid, bounded in number, and absent below their feature level. */
+    private static Optional<String> groupViolation(MetadataImage image, String group) {
+        if (image.featureLevel() < FeatureRange.QUEUES) {
+            return Optional.of("group " + group + " has configs at feature level " + image.featureLevel());
+        }
+        if (image.groupConfigs().size() > GroupConfigCatalog.MAX_GROUPS) {
+            return Optional.of(image.groupConfigs().size() + " groups have configs");
+        }
+        return GroupConfigCatalog.problems(image.groupConfig(group).values()).stream()
+                .map(problem -> "group " + group + ": " + problem)
+                .findFirst();
     }
 
     /** What is wrong with the changes that this draft makes; empty if nothing is. */
@@ -44,6 +62,11 @@ public final class ImageInvariants {
                     if (problem.isPresent()) {
                         return problem;
                     }
+                }
+            } else if (r instanceof GroupConfigRecord g) {
+                var problem = groupViolation(image, g.group());
+                if (problem.isPresent()) {
+                    return problem;
                 }
             } else if (r instanceof BrokerRecord b && isNewlyFenced(draft, b.broker())) {
                 var problem = fencedInSync(image, b.broker());

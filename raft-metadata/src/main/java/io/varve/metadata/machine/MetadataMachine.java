@@ -6,6 +6,7 @@ import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
 import io.varve.metadata.command.CommandBody.ActivateController;
 import io.varve.metadata.command.CommandBody.AllocateProducerIds;
 import io.varve.metadata.command.CommandBody.AlterConfigs;
+import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
 import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.BeginShutdown;
@@ -134,6 +135,8 @@ public final class MetadataMachine {
             return TopicCommands.createPartitions(draft, c);
         } else if (body instanceof AlterConfigs c) {
             return ConfigCommands.alter(draft, c);
+        } else if (body instanceof AlterGroupConfigs c) {
+            return GroupConfigCommands.alter(draft, c);
         } else if (body instanceof AlterPartition c) {
             return PartitionCommands.alter(draft, c);
         } else if (body instanceof ResignLeadership c) {

@@ -9,6 +9,7 @@ import io.varve.metadata.topic.TopicConfigKey.WholeNumber;
 import io.varve.metadata.topic.TopicConfigKey.WordList;
 import io.varve.storage.Durability;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -23,6 +24,8 @@ public final class TopicConfigCatalog {
 
     public static final String CLEANUP_POLICY = "cleanup.policy";
     public static final String COMPRESSION_TYPE = "compression.type";
+    public static final String DEAD_LETTERS_ENABLE = "errors.deadletterqueue.group.enable";
+    public static final String DELAYED_DELIVERY = "delayed.delivery";
     public static final String DELETE_RETENTION_MS = "delete.retention.ms";
     public static final String DURABILITY = "durability";
     public static final String INDEX_INTERVAL_BYTES = "index.interval.bytes";
@@ -51,7 +54,8 @@ public final class TopicConfigCatalog {
     private static final long DAY_MILLIS = 24L * 60 * 60 * 1000;
     private static final long WEEK_MILLIS = 7L * 24 * 60 * 60 * 1000;
     private static final SortedMap<String, TopicConfigKey> KEYS = keys();
-    private static final SortedMap<String, TopicConfigKey> ACCEPTED = withWhatKafkaAccepts();
+    private static final SortedMap<String, TopicConfigKey> WITH_KAFKA = withWhatKafkaAccepts();
+    private static final SortedMap<String, TopicConfigKey> ACCEPTED = withQueueKeys();
 
     private TopicConfigCatalog() {}
 
@@ -76,6 +80,23 @@ public final class TopicConfigCatalog {
                         new WholeNumber(0, 1 << 30))
                 .forEach((name, kind) -> keys.computeIfPresent(
                         name, (same, key) -> new TopicConfigKey(name, kind, key.defaultValue(), false, key.meaning())));
+        return Collections.unmodifiableSortedMap(keys);
+    }
+
+    /** Adds the configs that exist from {@link FeatureRange#QUEUES} on (Q23). */
+    private static SortedMap<String, TopicConfigKey> withQueueKeys() {
+        var keys = new TreeMap<>(WITH_KAFKA);
+        Stream.of(
+                        words(
+                                DELAYED_DELIVERY,
+                                List.of("false", "true"),
+                                "Whether queues hold a record back until the time in its header varve.deliver.at."
+                                        + " Consumer groups see the record at once. It needs feature level 6."),
+                        words(
+                                DEAD_LETTERS_ENABLE,
+                                List.of("false", "true"),
+                                "Whether a queue may name this topic as its dead-letter topic. It needs feature level 6."))
+                .forEach(key -> keys.put(key.name(), key));
         return Collections.unmodifiableSortedMap(keys);
     }
 
@@ -243,10 +264,13 @@ public final class TopicConfigCatalog {
      * keep the words of the earlier releases.
      */
     public static SortedMap<String, TopicConfigKey> acceptedAt(int featureLevel) {
-        return featureLevel < FeatureRange.KAFKA_TOPICS ? KEYS : ACCEPTED;
+        if (featureLevel < FeatureRange.KAFKA_TOPICS) {
+            return KEYS;
+        }
+        return featureLevel < FeatureRange.QUEUES ? WITH_KAFKA : ACCEPTED;
     }
 
-    /** The configs that describe a topic: all of Varve's own, and those of Kafka that the topic sets. */
+    /** The configs that describe a topic: those of every feature level, and the others that the topic sets. */
     public static List<TopicConfigKey> of(TopicImage topic) {
         return ACCEPTED.values().stream()
                 .filter(key -> KEYS.containsKey(key.name()) || topic.configs().containsKey(key.name()))
@@ -329,6 +353,8 @@ public final class TopicConfigCatalog {
                     MIN_COMPACTION_LAG_MS -> "at the next compaction check (node setting compaction.check.interval.ms)";
             case RETENTION_BYTES, RETENTION_MS, SEGMENT_MS ->
                 "at the next retention check (node setting retention.check.interval.ms)";
+            case DEAD_LETTERS_ENABLE -> "at once";
+            case DELAYED_DELIVERY -> "for the records that a queue has not read yet";
             case UNCLEAN_RECOVERY -> "at the next election for a partition without a leader";
             default -> KEYS.containsKey(name) ? "at once" : KafkaConfigs.takesEffect(name);
         };
@@ -354,7 +380,12 @@ public final class TopicConfigCatalog {
     }
 
     private static String nearest(int featureLevel, String name) {
-        return acceptedAt(featureLevel).keySet().stream()
+        return nearest(acceptedAt(featureLevel).keySet(), name);
+    }
+
+    /** Returns the one of these names that is spelled most like the given one. */
+    public static String nearest(Collection<String> names, String name) {
+        return names.stream()
                 .min(Comparator.comparingInt(k -> editDistance(name, k)))
                 .orElseThrow();
     }

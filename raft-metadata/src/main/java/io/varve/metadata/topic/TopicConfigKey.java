@@ -5,11 +5,12 @@ import io.varve.proto.Quantities;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * One setting of topics. *Immutable.*
+ * One config of topics or of groups. *Immutable.*
  *
  * @param name Kafka's, wherever Kafka has it
  * @param defaultValue what holds while nothing was set; empty where it depends on the topic
@@ -74,6 +75,9 @@ public record TopicConfigKey(String name, Kind kind, String defaultValue, boolea
         }
     }
 
+    /** Text that a predicate accepts. */
+    public record Text(String allowed, Predicate<String> accepts) implements Kind {}
+
     /** A number from 0 to 1. */
     public record Ratio() implements Kind {
         @Override
@@ -102,7 +106,7 @@ public record TopicConfigKey(String name, Kind kind, String defaultValue, boolea
      * The value as it is stored: a size or a time as a plain number, a list without spaces and duplicates, a word in its own letter
      * case. An invalid value remains invalid.
      */
-    String plain(String value) {
+    public String plain(String value) {
         if (isList()) {
             return items(value).stream().map(this::word).distinct().collect(Collectors.joining(","));
         }
@@ -132,6 +136,11 @@ public record TopicConfigKey(String name, Kind kind, String defaultValue, boolea
             return oneOf.words().contains(value)
                     ? Optional.empty()
                     : Optional.of(name + " = \"" + value + "\" is not one of: " + oneOf.allowed());
+        }
+        if (kind instanceof Text text) {
+            return text.accepts().test(value)
+                    ? Optional.empty()
+                    : Optional.of(name + " = \"" + shortened(value) + "\" is not " + text.allowed());
         }
         if (isList()) {
             boolean isValid =
