@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.queue.state;
+
+import io.varve.proto.Uuids;
+import io.varve.proto.coordinator.v1.QueueHead;
+import io.varve.proto.coordinator.v1.QueuePage;
+import io.varve.proto.coordinator.v1.StoredRun;
+import io.varve.proto.coordinator.v1.StoredState;
+import io.varve.proto.internal.v1.NumberedPage;
+import io.varve.proto.internal.v1.StoredQueuePartition;
+import io.varve.proto.v1.QueueCounts;
+import io.varve.proto.v1.QueuePartitionDescription;
+import io.varve.proto.v1.QueueTotals;
+import io.varve.queue.core.QueuePartition;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The stored state of one partition. <i>Immutable.</i>
+ *
+ * @param pages in ascending order
+ */
+public record StoredPartition(QueuePartition partition, QueueHead head, List<NumberedPage> pages) {
+    private static final int PAGE_OFFSETS = 1024; // Q1
+
+    /** Parses the pages. */
+    public SortedMap<Long, QueuePage> parsedPages() {
+        SortedMap<Long, QueuePage> parsed = new TreeMap<>();
+        pages.forEach(page -> parsed.put(page.getNumber(), StateMessages.parse(page)));
+        return parsed;
+    }
+
+    /** Counts the unfinished records. This parses every page, so it should not run on the coordinator's loop. */
+    public StoredQueuePartition summary(long wallMillis) {
+        QueueCounts.Builder counts = QueueCounts.newBuilder();
+        long firstUnfinished = head.getEndOffset();
+        for (NumberedPage page : pages) {
+            for (StoredRun run : StateMessages.parse(page).getRunsList()) {
+                long first = page.getNumber() * PAGE_OFFSETS + run.getFirst();
+                long count = Math.min(run.getCount(), head.getEndOffset() - first);
+                if (count > 0) {
+                    firstUnfinished = Math.min(firstUnfinished, first);
+                    add(counts, run, count, wallMillis);
+                }
+            }
+        }
+        return StoredQueuePartition.newBuilder()
+                .setInitialPartitions(head.getInitialPartitions())
+                .setDescription(QueuePartitionDescription.newBuilder()
+                        .setTopicId(Uuids.toBytes(partition.topicId()))
+                        .setPartition(partition.partition())
+                        .setFirstUnfinishedOffset(firstUnfinished)
+                        .setEndOffset(head.getEndOffset())
+                        .setRecords(counts)
+                        .setStallKeyOffset(-1)
+                        .setTotals(QueueTotals.newBuilder()
+                                .setDiscarded(head.getDiscarded())
+                                .setExpired(head.getExpired())))
+                .build();
+    }
+
+    private static void add(QueueCounts.Builder counts, StoredRun run, long count, long wallMillis) {
+        if (run.getState() == StoredState.STORED_STATE_DEAD) {
+            counts.setDead(counts.getDead() + count);
+        } else if (run.getState() == StoredState.STORED_STATE_ACQUIRED) {
+            counts.setAcquired(counts.getAcquired() + count);
+        } else if (run.getDueMs() > wallMillis) {
+            counts.setDelayed(counts.getDelayed() + count);
+        } else {
+            counts.setAvailable(counts.getAvailable() + count);
+        }
+    }
+}
