@@ -4,7 +4,7 @@ package io.varve.queue.core;
 /** Bounds the unfinished runs of all cores on a node (Q9). <i>Confined to the queue loop.</i> */
 public final class PendingBudget {
     /** The heap that one run occupies, with its entries in two trees. */
-    public static final int RUN_BYTES = 144;
+    public static final int RUN_BYTES = 152;
 
     /** A core may always have this many runs, so that one queue's backlog cannot stop the others. */
     static final int GUARANTEED_RUNS = 1_000;

@@ -1,0 +1,496 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.queue.core;
+
+import io.varve.coordinator.core.Reply;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.coordinator.v1.DeadLetterBatch;
+import io.varve.proto.coordinator.v1.QueueHead;
+import io.varve.proto.coordinator.v1.QueuePage;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.queue.core.QueueObserver.Outcome;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Delivers the records of one partition to the workers of one queue, on the partition's leader. It is pure: it receives events and the time, and acts
+ * through a {@link QueuePort}. The caller sets the time before the events of a turn, and calls {@link #endOfTurn} after them and at {@link
+ * #nextWakeMillis}. <i>Confined to the queue loop.</i>
+ */
+public final class QueueCore {
+    /** What happens to the locks of a worker that leaves. */
+    public enum Departure {
+        /** They end, and count as failures (Q7). */
+        LOST,
+        /** They end without failures. */
+        RETURNED,
+        /** They stay until their records are acknowledged by receipt, or until they expire. */
+        KEEP_LOCKS
+    }
+
+    private enum Phase {
+        UNOPENED,
+        OPENING,
+        /** The state is loaded, but the log may have been truncated since it was stored (Q18). */
+        CHECKING,
+        OPEN,
+        CLOSED
+    }
+
+    private static final long IDLE_MILLIS = 10_000;
+    private static final long TICK_MILLIS = 1_000;
+    private static final int LISTED_LOCKS = 10;
+
+    private final CoreContext context;
+    private final RunTable table;
+    private final StateWriter writer;
+    private final Transitions transitions;
+    private final BatchCache cache;
+    private final HeadReader head;
+    private final RetryReader retries;
+    private final Dispatcher dispatcher;
+    private final Acknowledgements acknowledgements;
+    private final DeadLetters deadLetters;
+    private final Confirmations confirmations;
+    private Phase phase = Phase.UNOPENED;
+    private QueueHead opened = QueueHead.getDefaultInstance();
+    private @Nullable Error error; // of the latest open, or the reason for closing
+    private long openMillis = Long.MIN_VALUE;
+    private long tickMillis = Long.MIN_VALUE;
+    private long idleSinceMillis = CoreContext.NEVER;
+    private long logStartOffset;
+    private long expired;
+
+    /** @param name names the queue and the partition in messages */
+    public QueueCore(
+            String name, QueueSettings settings, PendingBudget budget, QueuePort port, QueueObserver observer) {
+        context = new CoreContext(name, settings, port, observer);
+        table = new RunTable(budget);
+        writer = new StateWriter(context, table);
+        transitions = new Transitions(context, table, writer);
+        cache = new BatchCache(context, table);
+        head = new HeadReader(context, table, writer, transitions, cache);
+        retries = new RetryReader(context, table, transitions, cache);
+        dispatcher = new Dispatcher(context, table, writer, transitions, cache);
+        acknowledgements = new Acknowledgements(context, table, transitions, dispatcher);
+        deadLetters = new DeadLetters(context, table, writer, transitions);
+        confirmations = new Confirmations(context, writer);
+    }
+
+    // ---- time
+
+    public void now(long steadyMillis, long wallMillis) {
+        context.steadyMillis = steadyMillis;
+        context.wallMillis = wallMillis;
+    }
+
+    /** Does all work that the events of this turn or the time have made possible. */
+    public void endOfTurn() {
+        if (phase == Phase.CLOSED) {
+            return;
+        }
+        boolean isTick = context.steadyMillis >= tickMillis;
+        tickMillis = isTick ? context.steadyMillis + TICK_MILLIS : tickMillis;
+        if (phase == Phase.UNOPENED && context.steadyMillis >= openMillis) {
+            phase = Phase.OPENING;
+            context.port.open();
+        } else if (phase == Phase.CHECKING) {
+            head.open();
+        } else if (phase == Phase.OPEN) {
+            if (isTick) {
+                expire(context.port.logStartOffset());
+            }
+            work();
+        }
+        confirmations.expire(latestError());
+        closeIfIdle();
+    }
+
+    private void work() {
+        transitions.fireTimers();
+        deadLetters.proceed();
+        if (dispatcher.dispatch(opened.getStateEpoch()) && dispatcher.room() > 0) { // Q10
+            if (context.port.isMemoryShort()) {
+                cache.dropUnready();
+            }
+            retries.readIfNeeded();
+            if (table.unscanned.isEmpty() && table.readyRecords() <= 2 * dispatcher.grantedRecords()) { // Q15
+                head.readMore(dispatcher.grantedBytes());
+            }
+        }
+        cache.trim();
+        writer.writeIfDue(head.endOffset(), this::storedHead);
+    }
+
+    /** Returns when {@link #endOfTurn} is due next, on the monotonic clock; {@link Long#MAX_VALUE} for never. */
+    public long nextWakeMillis() {
+        if (phase == Phase.CLOSED) {
+            return CoreContext.NEVER;
+        }
+        long next = Math.min(tickMillis, confirmations.nextWakeMillis());
+        next = Math.min(next, Math.min(context.ifAhead(openMillis), head.nextWakeMillis()));
+        if (phase == Phase.OPEN) {
+            next = Math.min(next, Math.min(transitions.nextWakeMillis(), writer.nextWakeMillis()));
+            next = Math.min(next, Math.min(retries.nextWakeMillis(), deadLetters.nextWakeMillis()));
+        }
+        return Math.max(next, context.steadyMillis);
+    }
+
+    private void closeIfIdle() { // Q2
+        boolean hasWork = phase == Phase.OPEN && !(table.acquired.isEmpty() && table.dead.isEmpty() && writer.isIdle());
+        if (hasWork || hasWorkers() || !confirmations.isEmpty()) {
+            idleSinceMillis = CoreContext.NEVER;
+        } else if (idleSinceMillis == CoreContext.NEVER) {
+            idleSinceMillis = context.steadyMillis;
+        } else if (context.steadyMillis - idleSinceMillis >= IDLE_MILLIS) {
+            close(ErrorReasons.error(
+                    ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH, context.name + ": the state was closed while idle"));
+            context.port.closed(null);
+        }
+    }
+
+    // ---- calls
+
+    /** Applies new configs. A core cannot change its {@link QueueSettings.Mode}. */
+    public void configure(QueueSettings settings) {
+        if (!settings.mode().equals(context.settings.mode())) {
+            throw new IllegalArgumentException(context.name + ": an open core cannot change its mode");
+        }
+        context.settings = settings;
+    }
+
+    public void join(Worker worker) {
+        if (phase != Phase.CLOSED) {
+            idleSinceMillis = CoreContext.NEVER;
+            dispatcher.join(worker);
+        }
+    }
+
+    /** Tells the core that a worker's demand has grown. */
+    public void wake(Worker worker) {
+        dispatcher.wake(worker);
+    }
+
+    public void leave(Worker worker, Departure departure) {
+        dispatcher.leave(worker, departure);
+    }
+
+    /** Applies acknowledgements, as soon as the core is open. */
+    public void acknowledge(AckRequest request) {
+        submit(new Confirmations.Call() {
+            private Map<Integer, Error> errors = Map.of();
+
+            @Override
+            public long apply() {
+                errors = acknowledgements.apply(
+                        request, new Acknowledgements.Bounds(opened, logStartOffset, head.endOffset()));
+                boolean needsWrite = errors.size() < request.acks().size()
+                        && request.acks().stream().anyMatch(acknowledgements::needsWrite);
+                return needsWrite ? writer.request(request.isUrgent()) : 0; // Q5
+            }
+
+            @Override
+            public void confirm() {
+                request.reply().accept(errors);
+            }
+
+            @Override
+            public void fail(Error failure) {
+                Map<Integer, Error> all = Acknowledgements.forAll(request.acks(), failure);
+                all.putAll(errors);
+                request.reply().accept(all);
+            }
+        });
+    }
+
+    /** Makes done records available again, without failures (Q13). The reply has the offsets that are below the log start offset. */
+    public void redrive(List<Long> offsets, Reply<List<Long>> reply) {
+        submit(new Confirmations.Call() {
+            private boolean isCopying;
+            private List<Long> gone = List.of();
+
+            @Override
+            public long apply() {
+                isCopying = offsets.stream()
+                        .anyMatch(offset -> deadLetters.isCopying(offset) || table.hasAny(table.dead, offset, offset));
+                if (isCopying) {
+                    return 0;
+                }
+                expire(context.port.logStartOffset());
+                gone = offsets.stream().filter(offset -> offset < logStartOffset).toList();
+                offsets.forEach(QueueCore.this::redrive);
+                return writer.request(true);
+            }
+
+            @Override
+            public void confirm() {
+                if (isCopying) {
+                    fail(ErrorReasons.error(
+                            ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
+                            context.name + ": a record cannot be redriven until its dead letter is complete"));
+                } else {
+                    reply.answered(gone);
+                }
+            }
+
+            @Override
+            public void fail(Error failure) {
+                reply.failed(failure);
+            }
+        });
+    }
+
+    private void redrive(long offset) {
+        if (offset >= logStartOffset && offset < head.endOffset() && !table.hasAny(table.all, offset, offset)) {
+            Run run = new Run(offset, offset);
+            run.order = context.settings.mode().isOrdered() ? Run.Order.UNSCANNED : Run.Order.FREE;
+            table.add(run);
+            writer.changed(offset, offset);
+            context.observer.outcome(offset, offset, Outcome.REDRIVEN);
+        }
+    }
+
+    private void submit(Confirmations.Call call) {
+        idleSinceMillis = CoreContext.NEVER;
+        confirmations.add(call);
+        if (phase == Phase.OPEN) {
+            confirmations.applyAll();
+        } else if (phase == Phase.CLOSED) {
+            confirmations.failAll(Objects.requireNonNull(error));
+        }
+    }
+
+    public boolean hasWorkers() {
+        return dispatcher.workerCount() > 0;
+    }
+
+    public boolean isClosed() {
+        return phase == Phase.CLOSED;
+    }
+
+    /** Drops all state without a write, and fails the calls in progress. Idempotent. */
+    public void close(Error why) {
+        if (phase != Phase.CLOSED) {
+            phase = Phase.CLOSED;
+            error = why;
+            head.close();
+            cache.clear();
+            table.clear();
+            dispatcher.close();
+            confirmations.failAll(why);
+        }
+    }
+
+    private void discard(Error why) { // Q4
+        close(why);
+        context.port.closed(why);
+    }
+
+    public QueueStatus status() {
+        long ready = table.readyRecords();
+        return new QueueStatus(
+                table.all.isEmpty() ? head.endOffset() : table.all.first().first,
+                head.endOffset(),
+                dispatcher.workerCount(),
+                new QueueStatus.Counts(
+                        ready,
+                        table.records(Run.State.ACQUIRED),
+                        table.records(Run.State.DELAYED),
+                        table.records(Run.State.AVAILABLE) - ready,
+                        table.records(Run.State.DEAD)),
+                new QueueStatus.Totals(
+                        deadLetters.discarded(), expired, dispatcher.deliveries(), transitions.expiredLocks()),
+                table.acquired.stream().limit(LISTED_LOCKS).map(this::describeLock).toList(),
+                stall(),
+                latestError() == null ? deadLetters.error() : latestError());
+    }
+
+    private QueueStatus.Lock describeLock(Run run) {
+        long remaining = run.lock().isDelivered()
+                ? Math.max(0, run.lock().deadlineMillis() - context.steadyMillis)
+                : run.lock().millis();
+        return new QueueStatus.Lock(run.first, run.last, run.failures + 1, remaining);
+    }
+
+    private QueueStatus.Stall stall() {
+        if (phase != Phase.OPEN || dispatcher.room() <= 0) {
+            return new QueueStatus.Stall(
+                    phase == Phase.OPEN ? QueueStatus.Cause.LOCK_LIMIT : QueueStatus.Cause.OPENING, -1);
+        }
+        boolean isKeyed = head.bound() != QueueStatus.Cause.NONE && context.settings.mode().isOrdered();
+        return new QueueStatus.Stall(head.bound(), isKeyed ? table.longestKeyOffset() : -1);
+    }
+
+    private @Nullable Error latestError() {
+        return error == null ? writer.error() : error;
+    }
+
+    // ---- events of the state
+
+    public void onOpened(QueueHead stored, SortedMap<Long, QueuePage> pages) {
+        if (phase != Phase.OPENING) {
+            return;
+        }
+        phase = Phase.CHECKING;
+        error = null;
+        opened = stored;
+        expired = stored.getExpired();
+        head.seek(stored.getEndOffset(), stored.getLastReadEpoch());
+        writer.setStoredEndOffset(stored.getEndOffset());
+        deadLetters.load(stored);
+        pages.forEach((number, page) -> {
+            if (Pages.decode(number, page, stored.getEndOffset(), table, context)) {
+                writer.changed(number * Pages.OFFSETS, number * Pages.OFFSETS);
+            }
+        });
+    }
+
+    public void onOpenFailed(Error failure) {
+        if (phase != Phase.OPENING) {
+            return;
+        }
+        if (!failure.getRetriable() || failure.getReason() == ErrorReason.ERROR_REASON_FENCED_LEADER_EPOCH) {
+            discard(failure);
+        } else {
+            phase = Phase.UNOPENED;
+            error = failure;
+            openMillis = context.steadyMillis + CoreContext.RETRY_MILLIS;
+        }
+    }
+
+    private QueueHead.Builder storedHead(long endOffset, long lastChange) {
+        QueueHead.Builder stored = opened.toBuilder()
+                .setEndOffset(endOffset)
+                .setLastReadEpoch(head.epochBefore(endOffset))
+                .setExpired(expired);
+        deadLetters.addTo(stored, lastChange);
+        return stored;
+    }
+
+    public void onWritten() {
+        if (phase == Phase.OPEN) {
+            writer.onWritten();
+            confirmations.confirmStored();
+        }
+    }
+
+    public void onWriteFailed(Error failure) {
+        if (phase == Phase.OPEN && failure.getReason() == ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH) {
+            discard(failure);
+        } else if (phase == Phase.OPEN) {
+            writer.onWriteFailed(failure);
+        }
+    }
+
+    // ---- events of the log
+
+    public void onHead(int reader, ReadResult result) {
+        if (!head.isCurrent(reader)) {
+            result.batches().forEach(QueueBatch::release);
+            return;
+        }
+        head.admit(result.batches());
+        expire(result.logStartOffset());
+        if (phase == Phase.CHECKING) {
+            phase = Phase.OPEN;
+            error = null;
+            confirmations.applyAll();
+        }
+    }
+
+    /** Drops the state of the records that the log has lost, and voids older receipts, so that new records never inherit "done" (Q18). */
+    public void onHeadTruncated(int reader, long endOffset) {
+        if (!head.isCurrent(reader)) {
+            return;
+        }
+        if (phase == Phase.OPEN) { // A leader's log is never truncated, so this node has been a follower meanwhile.
+            discard(ErrorReasons.error(
+                    ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH,
+                    context.name + ": the log was truncated to offset " + endOffset));
+            return;
+        }
+        long end = Math.min(endOffset, head.endOffset());
+        for (Run run : table.cut(end, head.endOffset())) {
+            table.remove(run);
+            writer.changed(run.first, run.last);
+        }
+        opened = opened.toBuilder()
+                .setEndOffset(end)
+                .setOldestReceiptEpoch(opened.getStateEpoch())
+                .build();
+        deadLetters.truncate(end);
+        head.seek(end, 0);
+        writer.setStoredEndOffset(end);
+        writer.request(true);
+    }
+
+    public void onHeadBelowStart(int reader) {
+        if (head.isCurrent(reader)) {
+            expire(context.port.logStartOffset());
+            if (head.isCurrent(reader)) {
+                head.closeAndRetryLater();
+            }
+        }
+    }
+
+    public void onHeadFailed(int reader, Error failure) {
+        if (head.isCurrent(reader)) {
+            error = phase == Phase.CHECKING ? failure : error;
+            head.closeAndRetryLater();
+        }
+    }
+
+    public void onRead(ReadResult result) {
+        if (phase != Phase.OPEN) {
+            result.batches().forEach(QueueBatch::release);
+            return;
+        }
+        expire(result.logStartOffset());
+        retries.onRead(result.batches());
+    }
+
+    /** Makes the unfinished records below the log start offset done (Q16). Dead records still get their dead letters. */
+    private void expire(long startOffset) {
+        if (startOffset <= logStartOffset) {
+            return;
+        }
+        for (Run run : table.cut(logStartOffset, startOffset - 1)) {
+            if (run.state != Run.State.DEAD) {
+                expired += run.count();
+                transitions.finish(run, Outcome.EXPIRED);
+            }
+        }
+        retries.withoutKeys(logStartOffset, startOffset - 1);
+        logStartOffset = startOffset;
+        if (startOffset > head.endOffset()) {
+            expired += startOffset - head.endOffset();
+            context.observer.outcome(head.endOffset(), startOffset - 1, Outcome.EXPIRED);
+            head.seek(startOffset, 0);
+            writer.request(false);
+        }
+    }
+
+    // ---- events of the dead-letter topic
+
+    public void onCopyPlanned(DeadLetterBatch batch) {
+        if (phase == Phase.OPEN) {
+            deadLetters.onPlanned(batch);
+        }
+    }
+
+    public void onCopied() {
+        if (phase == Phase.OPEN) {
+            deadLetters.onCopied();
+        }
+    }
+
+    /** @param isAbandoned whether the batch can never be appended, so that its records need a new plan with a new producer id */
+    public void onCopyFailed(Error failure, boolean isAbandoned) {
+        if (phase == Phase.OPEN) {
+            deadLetters.onFailed(failure, isAbandoned);
+        }
+    }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.queue.core;
+
+import io.varve.queue.core.QueueObserver.Outcome;
+import java.util.List;
+
+/** Reads unfinished records again, for a retry or to learn their keys, with one short read in flight (Q10, Q15). */
+final class RetryReader {
+    private static final long NONE = -1;
+    private static final int SCAN_BYTES = 1 << 20;
+
+    /** A read covers the following ready records too if they lie within this many offsets. */
+    private static final int NEAR_OFFSETS = 64;
+
+    private static final int NEAR_BYTES = 256 << 10;
+    private static final int SINGLE_BYTES = 16 << 10;
+
+    private final CoreContext context;
+    private final RunTable table;
+    private final Transitions transitions;
+    private final BatchCache cache;
+    private long readOffset = NONE;
+    private long retryMillis = Long.MIN_VALUE;
+
+    RetryReader(CoreContext context, RunTable table, Transitions transitions, BatchCache cache) {
+        this.context = context;
+        this.table = table;
+        this.transitions = transitions;
+        this.cache = cache;
+    }
+
+    void readIfNeeded() {
+        if (readOffset != NONE || context.steadyMillis < retryMillis) {
+            return;
+        }
+        if (!table.unscanned.isEmpty()) {
+            read(table.unscanned.first().first, SCAN_BYTES);
+        } else if (!table.ready.isEmpty() && !cache.contains(table.ready.first().first)) {
+            long offset = table.ready.first().first;
+            read(offset, table.hasAny(table.ready, offset + 1, offset + NEAR_OFFSETS) ? NEAR_BYTES : SINGLE_BYTES);
+        }
+    }
+
+    private void read(long offset, int maxBytes) {
+        readOffset = offset;
+        context.port.read(offset, maxBytes);
+    }
+
+    long nextWakeMillis() {
+        return context.ifAhead(retryMillis);
+    }
+
+    /** Takes the references to the batches. */
+    void onRead(List<? extends QueueBatch> batches) {
+        long start = readOffset;
+        readOffset = NONE;
+        long position = start;
+        for (QueueBatch batch : batches) {
+            if (batch.contents() instanceof BatchContents.Scanned scanned) {
+                position = match(batch, scanned, position);
+            } else if (batch.contents() != BatchContents.Whole.NONE) {
+                vanish(position, batch.baseOffset() - 1);
+                position = Math.max(position, batch.lastOffset() + 1);
+                if (batch.contents() == BatchContents.Whole.UNREADABLE) {
+                    waiting(batch.baseOffset(), batch.lastOffset())
+                            .forEach(run -> transitions.kill(run, Outcome.UNREADABLE, HeadReader.UNREADABLE));
+                }
+            }
+            vanish(position, batch.lastOffset());
+            position = Math.max(position, batch.lastOffset() + 1);
+            cache.offer(batch);
+        }
+        if (position == start) {
+            retryMillis = context.steadyMillis + CoreContext.RETRY_MILLIS;
+        }
+        withoutKeys(start, position - 1);
+    }
+
+    /** Ends the scan of a range whose remaining records are gone or unreadable, and therefore hold back no others. */
+    void withoutKeys(long first, long last) {
+        if (first <= last && table.hasAny(table.unscanned, first, last)) {
+            for (Run run : table.cut(first, last)) {
+                if (run.order == Run.Order.UNSCANNED) {
+                    table.setKey(run, 0);
+                }
+            }
+        }
+    }
+
+    /** Compares the runs with the records of a batch from a position on, and returns the offset after its last record. */
+    private long match(QueueBatch batch, BatchContents.Scanned scanned, long from) {
+        long position = from;
+        for (int i = 0; i < scanned.offsetDeltas().length; i++) {
+            long offset = batch.baseOffset() + scanned.offsetDeltas()[i];
+            if (offset < position) {
+                continue;
+            }
+            vanish(position, offset - 1);
+            position = offset + 1;
+            if (!table.unscanned.isEmpty() && table.hasAny(table.unscanned, offset, offset)) {
+                table.setKey(table.cut(offset, offset).get(0), scanned.keyHashes()[i]); // Q15
+            }
+        }
+        return position;
+    }
+
+    /** The log no longer has these offsets (Q17). An acquired record waits for its worker, and a dead one for its copy. */
+    private void vanish(long first, long last) {
+        if (first <= last) {
+            waiting(first, last).forEach(run -> transitions.finish(run, Outcome.VANISHED));
+        }
+    }
+
+    private List<Run> waiting(long first, long last) {
+        return table.cut(first, last).stream().filter(Run::isWaiting).toList();
+    }
+}
