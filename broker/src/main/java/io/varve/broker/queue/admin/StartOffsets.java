@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.queue.admin;
+
+import io.varve.metadata.image.GroupConfig;
+import io.varve.proto.v1.Isolation;
+import io.varve.proto.v1.OffsetQuery;
+
+/** Translates {@code share.auto.offset.reset} into a query for a partition's leader. */
+public final class StartOffsets {
+    private StartOffsets() {}
+
+    /** Returns the query for the offset at which a queue begins a partition that it has no state for (Q2). */
+    public static OffsetQuery query(GroupConfig config, String topic, int partition, long nowMillis) {
+        OffsetQuery.Builder query = OffsetQuery.newBuilder()
+                .setTopic(topic)
+                .setPartition(partition)
+                .setIsolation(
+                        config.readsCommitted()
+                                ? Isolation.ISOLATION_READ_COMMITTED
+                                : Isolation.ISOLATION_READ_UNCOMMITTED);
+        if (config.startsAtEarliest()) {
+            return query.setBeginning(true).build();
+        }
+        return config.lookBack()
+                .map(age -> query.setTimestampMs(Math.max(0, nowMillis - age.toMillis())))
+                .orElseGet(() -> query.setEnd(true))
+                .build();
+    }
+}

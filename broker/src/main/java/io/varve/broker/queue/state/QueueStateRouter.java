@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.queue.state;
+
+import com.google.protobuf.Message;
+import io.varve.broker.coordinator.InternalTopic;
+import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
+import io.varve.broker.peer.PeerCalls;
+import io.varve.metadata.machine.FeatureLevels;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.coordinator.v1.QueueHead;
+import io.varve.proto.coordinator.v1.QueuePage;
+import io.varve.proto.internal.v1.AdministerQueueStateRequest;
+import io.varve.proto.internal.v1.AdministerQueueStateResponse;
+import io.varve.proto.internal.v1.OpenQueueStateRequest;
+import io.varve.proto.internal.v1.OpenQueueStateResponse;
+import io.varve.proto.internal.v1.PagePiece;
+import io.varve.proto.internal.v1.QueueStarts;
+import io.varve.proto.internal.v1.QueueStateKey;
+import io.varve.proto.internal.v1.QueueStateWrite;
+import io.varve.proto.internal.v1.QueueTopics;
+import io.varve.proto.internal.v1.ReadQueuePagesRequest;
+import io.varve.proto.internal.v1.ReadQueuePagesResponse;
+import io.varve.proto.internal.v1.StoredQueuePartition;
+import io.varve.proto.internal.v1.WriteQueueStatesRequest;
+import io.varve.proto.internal.v1.WriteQueueStatesResponse;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
+import io.varve.queue.core.QueuePartition;
+import io.varve.queue.state.QueueStates;
+import io.varve.queue.state.StateMessages;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+
+/**
+ * Runs calls for the state of queues on their coordinators: here, or on another node. It checks no ACLs. No method blocks. Futures complete on any
+ * thread, and fail with a {@link BrokerException}. Each request to a coordinator ends after {@link #TIMEOUT}, or as soon as the metadata names
+ * another coordinator. <i>Thread-safe.</i>
+ */
+public final class QueueStateRouter {
+    public static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    /** Writes are combined until a request has this size. */
+    private static final int REQUEST_BYTES = 1 << 20;
+
+    /** The state that a core starts with. */
+    public record Opened(QueueHead head, SortedMap<Long, QueuePage> pages) {}
+
+    private record Target(int shard, int node) {}
+
+    private record Write(int node, QueueStateWrite write, CompletableFuture<Void> result) {}
+
+    private final LocalQueueStates local;
+    private final InternalTopic topic;
+    private final PeerCalls peers;
+    private final InternalTopicCreator creator;
+
+    // A core has one request at a time, so the node's limits for cores and calls bound both collections.
+    private final Map<CompletableFuture<?>, Target> inFlight = new ConcurrentHashMap<>();
+    private List<Write> unsent = new ArrayList<>(); // guarded by this
+
+    public QueueStateRouter(LocalQueueStates local, PeerCalls peers, InternalTopicCreator creator) {
+        this.local = local;
+        this.topic = local.topic();
+        this.peers = peers;
+        this.creator = creator;
+    }
+
+    /** Returns the id of the queue's coordinator, or 0 if there is none. */
+    public int coordinatorOf(String queue) {
+        return topic.coordinatorOf(queue);
+    }
+
+    /** The node calls this for every new image. A replaced coordinator may never answer, so its requests end now and can be repeated. */
+    public void imageChanged() {
+        topic.imageChanged();
+        inFlight.forEach((result, target) -> {
+            if (topic.leader(target.shard()) != target.node()) {
+                result.completeExceptionally(new BrokerException(ErrorReasons.error(
+                        ErrorReason.ERROR_REASON_NOT_COORDINATOR,
+                        "node " + target.node() + " no longer leads " + QueueStates.TOPIC.partitionName(target.shard()),
+                        "try again",
+                        Outcome.OUTCOME_INDETERMINATE,
+                        Map.of())));
+            }
+        });
+    }
+
+    // ---- the calls of leaders
+
+    /** Opens a partition's state and loads all its pages (Q2). The first use in a cluster creates the coordinators' topic. */
+    public CompletableFuture<Opened> open(OpenQueueStateRequest request) {
+        int shard = QueueStates.TOPIC.shardOf(request.getKey().getQueue());
+        return Futures.withBrokerErrors(ready().thenCompose(
+                        ready -> call(shard, request, OpenQueueStateResponse.class, local::open))
+                .thenCompose(response ->
+                        load(request.getKey(), new Opened(response.getHead(), new TreeMap<>()), response.getPages())));
+    }
+
+    private CompletableFuture<Opened> load(QueueStateKey key, Opened opened, PagePiece piece) {
+        if (piece.getPagesCount() == 0) {
+            return CompletableFuture.completedFuture(opened);
+        }
+        Runnable parse = () ->
+                piece.getPagesList().forEach(page -> opened.pages().put(page.getNumber(), StateMessages.parse(page)));
+        return CompletableFuture.runAsync(parse, local.calls()).thenCompose(parsed -> {
+            if (!piece.getMore()) {
+                return CompletableFuture.completedFuture(opened);
+            }
+            ReadQueuePagesRequest next = ReadQueuePagesRequest.newBuilder()
+                    .setKey(key)
+                    .setStateEpoch(opened.head().getStateEpoch())
+                    .setFirstPage(opened.pages().lastKey() + 1)
+                    .build();
+            return call(QueueStates.TOPIC.shardOf(key.getQueue()), next, ReadQueuePagesResponse.class, local::readPages)
+                    .thenCompose(response -> load(key, opened, response.getPages()));
+        });
+    }
+
+    /** Stores a head and pages. The writes of one turn of the queue loop share a request to each coordinator (Q3). */
+    public CompletableFuture<Void> write(QueuePartition partition, QueueHead head, SortedMap<Long, QueuePage> pages) {
+        QueueStateWrite write = StateMessages.write(partition, head, pages);
+        return request(QueueStates.TOPIC.shardOf(partition.queue()), node -> {
+            if (node == topic.self()) {
+                return local.write(write).thenAccept(done -> {});
+            }
+            CompletableFuture<Void> result = new CompletableFuture<>();
+            if (addUnsent(new Write(node, write, result))) {
+                local.loop().post(this::sendWrites);
+            }
+            return result;
+        });
+    }
+
+    /** Returns whether the write is the first. */
+    private synchronized boolean addUnsent(Write write) {
+        unsent.add(write);
+        return unsent.size() == 1;
+    }
+
+    private synchronized List<Write> takeUnsent() {
+        List<Write> taken = unsent;
+        unsent = new ArrayList<>();
+        return taken;
+    }
+
+    private void sendWrites() {
+        Map<Integer, List<Write>> byNode = takeUnsent().stream().collect(Collectors.groupingBy(Write::node));
+        byNode.forEach((node, writes) -> {
+            int first = 0;
+            long bytes = 0;
+            for (int i = 0; i < writes.size(); i++) {
+                bytes += writes.get(i).write().getSerializedSize();
+                if (bytes >= REQUEST_BYTES || i == writes.size() - 1) {
+                    send(node, writes.subList(first, i + 1));
+                    first = i + 1;
+                    bytes = 0;
+                }
+            }
+        });
+    }
+
+    private void send(int node, List<Write> writes) {
+        var request = WriteQueueStatesRequest.newBuilder();
+        writes.forEach(one -> request.addWrites(one.write()));
+        var unused = peers.forward(
+                        node, request.build(), WriteQueueStatesResponse.class, TIMEOUT, Outcome.OUTCOME_INDETERMINATE)
+                .whenComplete((response, failure) -> {
+                    for (int i = 0; i < writes.size(); i++) {
+                        CompletableFuture<Void> result = writes.get(i).result();
+                        if (failure != null) {
+                            result.completeExceptionally(failure);
+                        } else if (response.getResults(i).hasError()) {
+                            result.completeExceptionally(
+                                    new BrokerException(response.getResults(i).getError()));
+                        } else {
+                            result.complete(null);
+                        }
+                    }
+                });
+    }
+
+    // ---- administration
+
+    /** Returns the queues of one shard. */
+    public CompletableFuture<List<QueueTopics>> list(int shard) {
+        return ifTopicExists(shard, AdministerQueueStateRequest.newBuilder().setListShard(shard))
+                .thenApply(AdministerQueueStateResponse::getQueuesList);
+    }
+
+    /** Returns the partitions for which a queue has state. */
+    public CompletableFuture<List<StoredQueuePartition>> describe(String queue) {
+        return ifTopicExists(
+                        QueueStates.TOPIC.shardOf(queue),
+                        AdministerQueueStateRequest.newBuilder().setDescribe(queue))
+                .thenApply(AdministerQueueStateResponse::getPartitionsList);
+    }
+
+    /** See {@link QueueStates#start}. */
+    public CompletableFuture<Void> start(QueueStarts starts) {
+        return ready().thenCompose(ready -> administer(
+                        QueueStates.TOPIC.shardOf(starts.getQueue()),
+                        AdministerQueueStateRequest.newBuilder().setStart(starts)))
+                .thenAccept(done -> {});
+    }
+
+    /** See {@link QueueStates#delete}. */
+    public CompletableFuture<Void> delete(QueueTopics topics) {
+        return ifTopicExists(
+                        QueueStates.TOPIC.shardOf(topics.getQueue()),
+                        AdministerQueueStateRequest.newBuilder().setDelete(topics))
+                .thenAccept(done -> {});
+    }
+
+    private CompletableFuture<AdministerQueueStateResponse> ifTopicExists(
+            int shard, AdministerQueueStateRequest.Builder request) {
+        return creator.exists()
+                ? administer(shard, request)
+                : CompletableFuture.completedFuture(AdministerQueueStateResponse.getDefaultInstance());
+    }
+
+    private CompletableFuture<AdministerQueueStateResponse> administer(
+            int shard, AdministerQueueStateRequest.Builder request) {
+        return call(shard, request.build(), AdministerQueueStateResponse.class, local::administer);
+    }
+
+    // ---- requests
+
+    private CompletableFuture<Void> ready() {
+        var refusal = FeatureLevels.queueRefusal(topic.image()); // Q23
+        if (refusal.isPresent()) {
+            return CompletableFuture.failedFuture(
+                    new BrokerException(BrokerException.errorOf(refusal.get(), Outcome.OUTCOME_NOT_APPLIED)));
+        }
+        return Futures.withBrokerErrors(creator.ready().copy().orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+    }
+
+    private <Q extends Message, R extends Message> CompletableFuture<R> call(
+            int shard, Q request, Class<R> responseType, Function<Q, CompletableFuture<R>> here) {
+        return request(
+                shard,
+                node -> node == topic.self()
+                        ? here.apply(request)
+                        : peers.forward(node, request, responseType, TIMEOUT, Outcome.OUTCOME_INDETERMINATE));
+    }
+
+    /** @param send starts the request to a node, and returns a future that nothing else uses */
+    private <R> CompletableFuture<R> request(int shard, IntFunction<CompletableFuture<R>> send) {
+        int node = topic.leader(shard);
+        if (node == 0) {
+            return CompletableFuture.failedFuture(new BrokerException(InternalTopic.notAvailable(
+                    "some queues have no coordinator, because " + QueueStates.TOPIC.partitionName(shard)
+                            + " has no leader",
+                    "try again soon; if the error persists, run varve cluster health")));
+        }
+        CompletableFuture<R> result = send.apply(node).orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        inFlight.put(result, new Target(shard, node));
+        return Futures.withBrokerErrors(result.whenComplete((response, failure) -> inFlight.remove(result)));
+    }
+}
