@@ -99,6 +99,12 @@ public interface Admin {
                 "transactions is not supported by this implementation of Admin: use VarveClient.admin()");
     }
 
+    /** Returns the operations for queues and their dead letters. */
+    default AdminQueues queues() {
+        throw new UnsupportedOperationException(
+                "queues is not supported by this implementation of Admin: use VarveClient.admin()");
+    }
+
     /** Returns the version, features and limits of the node that answers the request. */
     CompletableFuture<ServerInfo> serverInfo();
 

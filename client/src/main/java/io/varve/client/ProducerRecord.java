@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
+import io.varve.client.internal.DeliveryTime;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +59,22 @@ public record ProducerRecord<K, V>(
     /** Returns a copy with the given timestamp, in milliseconds since the Unix epoch. */
     public ProducerRecord<K, V> timestamp(long millis) {
         return new ProducerRecord<>(topic, partition, millis, key, value, headers);
+    }
+
+    /**
+     * Returns a copy that queues do not deliver before the given time, by the clock of the partition's leader. Consumers
+     * and consumer groups see the record at once. The time is stored in the header {@code varve.deliver.at}, in place of
+     * any earlier one.
+     *
+     * <p>If the time is after the record's timestamp and the topic does not have {@code delayed.delivery=true}, the send
+     * fails with {@link io.varve.client.errors.InvalidRecordException}.
+     *
+     * @throws IllegalArgumentException if the time is before the Unix epoch
+     */
+    public ProducerRecord<K, V> deliverAt(Instant time) {
+        List<Header> more = DeliveryTime.without(headers);
+        more.add(DeliveryTime.header(time));
+        return new ProducerRecord<>(topic, partition, timestampMs, key, value, more);
     }
 
     /** Returns an append of this record that succeeds only if it gets the given offset. See {@link Producer#sendIf}. */

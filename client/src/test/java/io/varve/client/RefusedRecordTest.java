@@ -8,9 +8,11 @@ import static org.awaitility.Awaitility.await;
 import io.varve.client.errors.InvalidRecordException;
 import io.varve.client.errors.InvalidTimestampException;
 import io.varve.client.errors.RecordTooLargeException;
+import io.varve.client.fake.FakeCluster;
 import io.varve.client.fake.FakeNode;
 import io.varve.client.fake.FakeNode.Fault;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -85,6 +87,26 @@ class RefusedRecordTest {
                     .isInstanceOf(RecordTooLargeException.class)
                     .hasMessageContaining("key 'big'");
         }
+    }
+
+    @Test
+    void shouldRefuseADelayUntilTheTopicAllowsDelays() {
+        FakeCluster.FakeTopic topic = node.createTopic("t", 1);
+        ProducerRecord<String, String> later =
+                ProducerRecord.<String, String>of("t", "v").deliverAt(Instant.now().plusSeconds(600));
+        try (Producer<String, String> p = producer().build()) {
+            // Before and after the topic is known.
+            for (int i = 0; i < 2; i++) {
+                assertThatThrownBy(() -> p.sendSync(later))
+                        .isInstanceOf(InvalidRecordException.class)
+                        .hasMessageContaining("topic t does not have delayed.delivery=true");
+            }
+            // An application may forward a record that was due, with its headers.
+            assertThat(p.sendSync(later.deliverAt(Instant.ofEpochMilli(77))).offset()).isZero();
+            node.cluster.allowDelays(topic);
+            await().untilAsserted(() -> assertThat(p.sendSync(later).offset()).isOne());
+        }
+        assertThat(later.deliverAt(Instant.ofEpochMilli(77)).headers()).containsExactly(Header.of("varve.deliver.at", "77"));
     }
 
     @Test

@@ -130,7 +130,8 @@ public final class MetadataQueries {
                 .setName(topic.name())
                 .setTopicId(Uuids.toBytes(topic.id()))
                 .setMaxMessageBytes((int) TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES))
-                .setCompacted(TopicConfigCatalog.isCompacted(topic));
+                .setCompacted(TopicConfigCatalog.isCompacted(topic))
+                .setDelayedDelivery(topic.delayedDelivery());
         topic.partitions()
                 .forEach(p -> answer.addPartitions(PartitionMetadata.newBuilder()
                         .setPartition(p.partition())

@@ -25,6 +25,7 @@ import io.varve.client.errors.InvalidPartitionsException;
 import io.varve.client.errors.InvalidPidMappingException;
 import io.varve.client.errors.InvalidProducerEpochException;
 import io.varve.client.errors.InvalidRecordException;
+import io.varve.client.errors.InvalidRecordStateException;
 import io.varve.client.errors.InvalidRegularExpressionException;
 import io.varve.client.errors.InvalidReplicaAssignmentException;
 import io.varve.client.errors.InvalidReplicationFactorException;
@@ -144,6 +145,7 @@ public final class Exceptions {
             Map.entry("TRANSACTIONAL_ID_NOT_FOUND", TransactionalIdNotFoundException::new),
             Map.entry("UNSTABLE_OFFSET_COMMIT", UnstableOffsetCommitException::new),
             Map.entry("OFFSET_MISMATCH", OffsetMismatchException::new),
+            Map.entry("INVALID_RECORD_STATE", InvalidRecordStateException::new),
             Map.entry("NO_OFFSET_FOR_PARTITION", NoOffsetForPartitionException::new),
             Map.entry("SERIALIZATION", SerializationException::new));
 

@@ -94,6 +94,12 @@ public final class FakeCluster implements AutoCloseable {
         changed();
     }
 
+    /** Sets {@code delayed.delivery=true}. */
+    public synchronized void allowDelays(FakeTopic topic) {
+        topic.allowsDelays = true;
+        changed();
+    }
+
     public synchronized void deleteTopic(String name) {
         topics.remove(name);
         changed();
@@ -151,6 +157,7 @@ public final class FakeCluster implements AutoCloseable {
                 .setName(topic.name)
                 .setTopicId(Uuids.toBytes(topic.id))
                 .setCompacted(topic.compacted)
+                .setDelayedDelivery(topic.allowsDelays)
                 .setMaxMessageBytes(FakeNode.MAX_BATCH_BYTES);
         for (int i = 0; i < topic.logs.size(); i++) {
             FakeLog log = topic.log(i);
@@ -192,6 +199,7 @@ public final class FakeCluster implements AutoCloseable {
         public final UUID id = Uuids.random();
         public final List<FakeLog> logs = new ArrayList<>();
         private boolean compacted;
+        private boolean allowsDelays;
 
         FakeTopic(String name, int partitions) {
             this.name = name;

@@ -7,6 +7,7 @@ import io.varve.client.AdminCluster;
 import io.varve.client.AdminConfigs;
 import io.varve.client.AdminGroups;
 import io.varve.client.AdminPlacement;
+import io.varve.client.AdminQueues;
 import io.varve.client.AdminTransactions;
 import io.varve.client.ClusterDescription;
 import io.varve.client.CreateTopicResult;
@@ -28,6 +29,7 @@ import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.client.internal.messages.ConfigMessages;
 import io.varve.client.internal.messages.GroupMessages;
 import io.varve.client.internal.messages.PlacementMessages;
+import io.varve.client.internal.messages.QueueMessages;
 import io.varve.client.internal.messages.TopicMessages;
 import io.varve.client.internal.messages.TransactionMessages;
 import io.varve.proto.v1.CreatePartitionsRequest;
@@ -60,6 +62,8 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     private final TopicMessages topicMessages;
     private final TransactionMessages transactionMessages;
     private final AdminTransactions transactions;
+    private final QueueMessages queueMessages;
+    private final AdminQueues queues;
 
     public GrpcAdmin(ClientContext context) {
         this.context = context;
@@ -71,6 +75,8 @@ public final class GrpcAdmin implements Admin, AdminMessages {
         this.topicMessages = new TopicMessages(context);
         this.transactionMessages = new TransactionMessages(context);
         this.transactions = new GrpcTransactions(context, transactionMessages);
+        this.queueMessages = new QueueMessages(context);
+        this.queues = new GrpcQueues(context, queueMessages);
         this.cluster = new GrpcCluster(context, clusterMessages);
         this.configs = new GrpcConfigs(context, configMessages);
         this.groups = new GrpcGroups(context, groupMessages);
@@ -100,6 +106,16 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     @Override
     public AdminTransactions transactions() {
         return transactions;
+    }
+
+    @Override
+    public AdminQueues queues() {
+        return queues;
+    }
+
+    @Override
+    public QueueMessages queueMessages() {
+        return queueMessages;
     }
 
     @Override

@@ -111,7 +111,7 @@ final class GrpcGroups implements AdminGroups {
                 messages.resetOffsets(request.build()), answer -> GroupAnswers.resets(answer.getResultsList()));
     }
 
-    private static OffsetReset reset(TopicPartition partition, Start start) {
+    static OffsetReset reset(TopicPartition partition, Start start) {
         OffsetReset.Builder reset =
                 OffsetReset.newBuilder().setTopic(partition.topic()).setPartition(partition.partition());
         if (start instanceof Start.Earliest) {

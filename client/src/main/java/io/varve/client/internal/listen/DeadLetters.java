@@ -5,8 +5,8 @@ import io.varve.client.ConsumerRecord;
 import io.varve.client.Header;
 import io.varve.client.Producer;
 import io.varve.client.ProducerRecord;
+import io.varve.client.internal.DeliveryTime;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +29,8 @@ final class DeadLetters implements AutoCloseable {
 
     /** Returns when the record is stored. */
     void store(ConsumerRecord<byte[], byte[]> record, int attempts, Throwable error) {
-        List<Header> headers = new ArrayList<>(record.headers());
+        // A dead-letter topic without delays would refuse a record that is not due yet.
+        List<Header> headers = DeliveryTime.without(record.headers());
         headers.add(Header.of(PREFIX + "topic", record.topic()));
         headers.add(Header.of(PREFIX + "partition", Integer.toString(record.partition())));
         headers.add(Header.of(PREFIX + "offset", Long.toString(record.offset())));

@@ -20,6 +20,8 @@ public interface AdminMessages {
 
     PlacementMessages placementMessages();
 
+    QueueMessages queueMessages();
+
     AccessMessages securityMessages();
 
     TopicMessages topicMessages();

@@ -5,6 +5,7 @@ import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
 import io.varve.client.VarveException;
+import io.varve.client.internal.DeliveryTime;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.producer.Reasons;
@@ -41,6 +42,7 @@ final class TopicBuffers {
     private volatile PartitionBuffer @Nullable [] partitions;
     private volatile int maxBatchBytes = NO_LIMIT;
     private volatile boolean compacted;
+    private volatile boolean allowsDelays;
     private final List<KeptRecord> kept = new ArrayList<>(); // guarded by this
     private CompletableFuture<Void> routed = CompletableFuture.completedFuture(null); // guarded by this
     private boolean asking; // guarded by this
@@ -121,6 +123,9 @@ final class TopicBuffers {
         if (compacted && records.items.stream().anyMatch(item -> item.key() == null)) {
             return Exceptions.of(withoutKey());
         }
+        if (!allowsDelays && records.items.stream().anyMatch(i -> DeliveryTime.isAfter(i.headers(), i.timestampMs()))) {
+            return Exceptions.of(DeliveryTime.notAllowed(topic));
+        }
         PartitionBuffer buffer = known[numbers.first()];
         int needed = records.sizeUpperBound();
         int bytes = Math.min(needed, maxBatchBytes);
@@ -175,8 +180,9 @@ final class TopicBuffers {
         if (number >= known.length) {
             return Exceptions.of(Reasons.missingPartition(topic, number, known.length));
         }
-        if (key == null && compacted) {
-            return Exceptions.of(withoutKey());
+        ErrorDetails refusal = refusal(timestampMs, key, headers);
+        if (refusal != null) {
+            return Exceptions.of(refusal);
         }
         Choice choice = partition == null && key == null && known.length > 1 ? Choice.STICKY : Choice.GIVEN;
         int needed = sizeUpperBound(key, value, headers);
@@ -229,6 +235,15 @@ final class TopicBuffers {
         }
     }
 
+    /** Returns why the topic's configs do not allow a record, or null if they do. */
+    private @Nullable ErrorDetails refusal(long timestampMs, byte @Nullable [] key, List<RecordHeader> headers) {
+        if (key == null && compacted) {
+            return withoutKey();
+        }
+        // Q14: a queue would deliver the record at once.
+        return !allowsDelays && DeliveryTime.isAfter(headers, timestampMs) ? DeliveryTime.notAllowed(topic) : null;
+    }
+
     /** Sends keyless records elsewhere from now on, unless someone just did; returns where. */
     private int moveSticky(int from, int count) {
         int next = ThreadLocalRandom.current().nextInt(count - 1);
@@ -247,6 +262,7 @@ final class TopicBuffers {
         int count = metadata.getPartitionsCount();
         maxBatchBytes = metadata.getMaxMessageBytes() > 0 ? metadata.getMaxMessageBytes() : NO_LIMIT;
         compacted = metadata.getCompacted();
+        allowsDelays = metadata.getDelayedDelivery();
         if (count <= had || closed) {
             return;
         }

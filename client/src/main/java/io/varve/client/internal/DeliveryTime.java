@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.client.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.varve.client.ErrorCode;
+import io.varve.client.ErrorDetails;
+import io.varve.client.Header;
+import io.varve.client.Outcome;
+import io.varve.record.RecordHeader;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The header that delays a record in queues (Q14). Its value is milliseconds since the Unix epoch, as text. */
+public final class DeliveryTime {
+    private static final String HEADER = "varve.deliver.at";
+
+    private DeliveryTime() {}
+
+    /** Returns the header for a time, rounded up to a millisecond so that the record is never early. */
+    public static Header header(Instant time) {
+        if (time.isBefore(Instant.EPOCH)) {
+            throw new IllegalArgumentException("the delivery time " + time + " is before the Unix epoch");
+        }
+        return Header.of(HEADER, Long.toString(time.plusNanos(999_999).toEpochMilli()));
+    }
+
+    /** Returns a mutable copy of the headers without any delivery time. */
+    public static List<Header> without(List<Header> headers) {
+        List<Header> others = new ArrayList<>(headers);
+        others.removeIf(header -> header.key().equals(HEADER));
+        return others;
+    }
+
+    /** Returns whether the headers have a readable delivery time that is after the given one. */
+    public static boolean isAfter(List<RecordHeader> headers, long timeMs) {
+        for (int i = 0; i < headers.size(); i++) {
+            RecordHeader header = headers.get(i);
+            if (header.key().equals(HEADER) && millis(header.value()) > timeMs) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static long millis(@Nullable ByteBuffer value) {
+        try {
+            return value == null ? 0 : Long.parseLong(UTF_8.decode(value.duplicate()).toString());
+        } catch (NumberFormatException e) {
+            return 0;
+        }
+    }
+
+    public static ErrorDetails notAllowed(String topic) {
+        return new ErrorDetails(
+                ErrorCode.INVALID_ARGUMENT,
+                "INVALID_RECORD",
+                "topic " + topic + " does not have delayed.delivery=true, so queues would deliver this delayed record"
+                        + " at once",
+                "set delayed.delivery=true on the topic, or send the record without the header " + HEADER,
+                false,
+                Outcome.NOT_APPLIED,
+                Map.of("topic", topic),
+                null);
+    }
+}
