@@ -57,6 +57,11 @@ public final class DataPlane {
         return new Appender(this, caller, path, onRoom, resources.codecs());
     }
 
+    /** Opens an appender for the node's own batches, whose refusals are not counted as those of a client. */
+    public Appender internalAppender() {
+        return new Appender(this, Caller.cluster(), null, () -> {}, resources.codecs());
+    }
+
     /** Opens the read session of one connection, stream or unary call. */
     public ReadSession reads(Caller caller, ReadSession.StallListener onStall) {
         return new ReadSession(this, caller, onStall);

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.queue.dead;
+
+import io.netty.buffer.ByteBuf;
+import io.varve.broker.data.AppendOptions;
+import io.varve.broker.data.Appender;
+import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.PendingAppend;
+import io.varve.broker.data.TopicAccess;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.security.Caller;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.ForwardBatchRequest;
+import io.varve.proto.internal.v1.ForwardBatchResponse;
+import io.varve.proto.v1.Acks;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.replication.Append;
+import io.varve.replication.AppendResult;
+import io.varve.transport.ProduceBatch;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/** Appends a batch of dead letters on the leader of its target partition (Q12). <i>Thread-safe</i>; it does not block. */
+public final class DeadLetterAppends {
+    static final int TIMEOUT_MILLIS = 8_000;
+
+    private DeadLetterAppends() {}
+
+    /** Completes on any thread when the batch, or an earlier copy of it, is committed. It fails with a {@link BrokerException}. */
+    public static CompletableFuture<ForwardBatchResponse> append(DataPlane plane, ForwardBatchRequest request) {
+        UUID topicId = Uuids.fromBytes(request.getTopicId());
+        try (Appender appender = plane.internalAppender()) {
+            TopicAccess topic = appender.topic("", topicId);
+            if (!topic.exists()) { // UNKNOWN_TOPIC_ID would abandon a batch whose first attempt may still succeed.
+                return CompletableFuture.failedFuture(new BrokerException(
+                        ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE,
+                        "the leader does not know the topic with id " + Uuids.toText(topicId) + " yet",
+                        "try again soon"));
+            }
+            int size = request.getBatch().size();
+            ByteBuf bytes = plane.resources()
+                    .allocator()
+                    .directBuffer(size, size)
+                    .writeBytes(request.getBatch().asReadOnlyByteBuffer());
+            var batch = new ProduceBatch(
+                    0, topicId, request.getPartition(), Append.ANY_EPOCH, Acks.ACKS_ALL, TIMEOUT_MILLIS, bytes);
+            Pending pending = new Pending();
+            appender.append(topic, batch, AppendOptions.DEFAULT, pending);
+            return pending.response;
+        }
+    }
+
+    private static final class Pending extends PendingAppend {
+        private final CompletableFuture<ForwardBatchResponse> response = new CompletableFuture<>();
+
+        @Override
+        protected void onAppended(AppendResult.Appended result) {
+            response.complete(ForwardBatchResponse.getDefaultInstance());
+        }
+
+        @Override
+        protected void onFailed(Error error) {
+            // A core sends a producer's next batch only after this one is committed, so a forgotten batch is committed.
+            if (error.getReason() == ErrorReason.ERROR_REASON_DUPLICATE_SEQUENCE_NUMBER) {
+                response.complete(ForwardBatchResponse.getDefaultInstance());
+            } else {
+                response.completeExceptionally(new BrokerException(error));
+            }
+        }
+    }
+}

@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.queue.dead;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.varve.broker.data.DataPlane;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
+import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.queue.dead.DeadLetter.Omission;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.Uuids;
+import io.varve.proto.coordinator.v1.DeadLetterBatch;
+import io.varve.proto.internal.v1.ForwardBatchRequest;
+import io.varve.proto.internal.v1.ForwardBatchResponse;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
+import io.varve.queue.core.DeadRecord;
+import io.varve.queue.core.QueuePartition;
+import io.varve.record.BatchBuilder;
+import io.varve.record.BatchCodec;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Plans and writes the dead letters of all queues on one node (Q11, Q12). The work runs on the call threads. Every
+ * future completes within 20 seconds, on any thread, and fails with a {@link BrokerException}. <i>Thread-safe</i>; no
+ * method blocks.
+ */
+public final class DeadLetterWriter {
+    static final int RECORDS_MAX = 500;
+
+    /** A batch is larger only if its first record is. */
+    private static final int BATCH_BYTES = 1 << 20;
+
+    /** How many batches are read and built at the same time. Each core has one request at most, which waits its turn. */
+    private static final int READERS_MAX = 4;
+
+    /** No batch is sent while this many bytes are in flight. */
+    private static final long IN_FLIGHT_BYTES_MAX = 32 << 20;
+
+    /** The limit for reading, including the wait for a turn, and then again for appending or for a producer id. */
+    private static final Duration STEP_TIMEOUT = Duration.ofSeconds(10);
+
+    private final DataPlane plane;
+    private final PeerCalls peers;
+    private final Supplier<MetadataImage> image;
+    private final AtomicLong inFlightBytes = new AtomicLong();
+    private final Map<CompletableFuture<Void>, Runnable> waiting = new LinkedHashMap<>(); // guarded by this
+    private int readers; // guarded by this
+
+    public DeadLetterWriter(DataPlane plane, PeerCalls peers, Supplier<MetadataImage> image) {
+        this.plane = plane;
+        this.peers = peers;
+        this.image = image;
+    }
+
+    /**
+     * Returns whether a batch whose {@link #copy} failed with this error can never succeed, because its topic was
+     * deleted or has lost the producer's earlier batches. After any other error the same batch must be repeated.
+     */
+    public static boolean isAbandoned(Error error) {
+        return switch (error.getReason()) {
+            case ERROR_REASON_UNKNOWN_TOPIC_ID,
+                    ERROR_REASON_UNKNOWN_PRODUCER_ID,
+                    ERROR_REASON_OUT_OF_ORDER_SEQUENCE_NUMBER,
+                    ERROR_REASON_INVALID_PRODUCER_EPOCH -> true;
+            default -> false;
+        };
+    }
+
+    /**
+     * Chooses a partition and a producer id for the longest prefix of the records that fits into one batch.
+     *
+     * @param records at least one, in offset order
+     * @param previous the core's last batch, which was copied; null if there is none
+     */
+    public CompletableFuture<DeadLetterBatch> plan(
+            QueuePartition source, String topic, List<DeadRecord> records, @Nullable DeadLetterBatch previous) {
+        List<DeadRecord> candidates = List.copyOf(records.subList(0, Math.min(records.size(), RECORDS_MAX)));
+        return onCallThread(() -> {
+            var target = DeadLetterTarget.named(image.get(), source, topic, plane.limits().maxBatchBytes());
+            DeadLetter.Source letters = letters(source, target);
+            target.requireRoom(letters.headersBytes(candidates.get(0)));
+            Prefix prefix = new Prefix(letters, target);
+            return read(letters, candidates, prefix)
+                    .thenCompose(done -> withProducer(prefix.batch, target, source, previous));
+        });
+    }
+
+    /**
+     * Appends one dead letter for each record, as the batch that {@link #plan} returned. A duplicate is a success.
+     *
+     * @param records one for each offset of the batch
+     */
+    public CompletableFuture<Void> copy(QueuePartition source, DeadLetterBatch batch, List<DeadRecord> records) {
+        List<DeadRecord> all = List.copyOf(records);
+        return onCallThread(() -> {
+            if (!all.stream().map(DeadRecord::offset).toList().equals(batch.getOffsetsList())) {
+                throw new IllegalArgumentException("the dead records do not have the offsets of their batch");
+            }
+            var target = DeadLetterTarget.ofBatch(
+                    image.get(), source.queue(), batch, plane.limits().maxBatchBytes());
+            DeadLetter.Source letters = letters(source, target);
+            Encoder encoder = new Encoder(letters, target, all);
+            return read(letters, all, encoder).thenCompose(done -> append(target, batch, encoder.build(batch)));
+        });
+    }
+
+    private <T> CompletableFuture<T> onCallThread(Supplier<CompletableFuture<T>> work) {
+        return Futures.withBrokerErrors(CompletableFuture.completedFuture(work)
+                .thenComposeAsync(Supplier::get, plane.resources().calls()));
+    }
+
+    private DeadLetter.Source letters(QueuePartition source, DeadLetterTarget target) {
+        return new DeadLetter.Source(
+                source, sourceTopic(source).name(), TopicConfigCatalog.isCompacted(target.topic()));
+    }
+
+    private TopicImage sourceTopic(QueuePartition source) {
+        return image.get()
+                .topic(source.topicId())
+                .orElseThrow(() -> new BrokerException(
+                        ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
+                        "the topic of the dead records of queue " + source.queue() + " was deleted"));
+    }
+
+    private CompletableFuture<Void> read(DeadLetter.Source letters, List<DeadRecord> records, OriginalReader.Sink sink) {
+        boolean copiesRecords =
+                image.get().groupConfig(letters.partition().queue()).copiesDeadRecords();
+        CompletableFuture<Void> done = limited(new CompletableFuture<>());
+        inTurn(done, () -> new OriginalReader(plane, letters, records, sink, done).start(copiesRecords));
+        // Records are read by the topic's name, so a topic that was recreated meanwhile must not count.
+        return done.thenRun(() -> sourceTopic(letters.partition()));
+    }
+
+    /** Starts a reader when fewer than {@link #READERS_MAX} are running, unless it is done before. */
+    private void inTurn(CompletableFuture<Void> done, Runnable start) {
+        synchronized (this) {
+            waiting.put(done, start);
+        }
+        var unused = done.whenComplete((result, failure) -> {
+            synchronized (this) {
+                if (waiting.remove(done) == null) {
+                    readers--;
+                }
+            }
+            startNext();
+        });
+        startNext();
+    }
+
+    private void startNext() {
+        CompletableFuture<Void> done;
+        Runnable start;
+        synchronized (this) {
+            if (readers == READERS_MAX || waiting.isEmpty()) {
+                return;
+            }
+            readers++;
+            done = waiting.keySet().iterator().next();
+            start = waiting.remove(done);
+        }
+        var unused = CompletableFuture.completedFuture(null)
+                .thenRunAsync(start, plane.resources().calls())
+                .whenComplete((started, failure) -> {
+                    if (failure != null) {
+                        done.completeExceptionally(failure);
+                    }
+                });
+    }
+
+    /** Q12: one producer id writes to one partition, and each batch continues the sequence of the one before. */
+    private CompletableFuture<DeadLetterBatch> withProducer(
+            DeadLetterBatch.Builder batch,
+            DeadLetterTarget target,
+            QueuePartition source,
+            @Nullable DeadLetterBatch previous) {
+        batch.setTopic(target.topic().name())
+                .setTopicId(Uuids.toBytes(target.topic().id()));
+        if (previous != null
+                && previous.getTopicId().equals(batch.getTopicId())
+                && target.hasLeader(previous.getPartition())
+                && previous.getBaseSequence() < Integer.MAX_VALUE - 2 * RECORDS_MAX) {
+            return CompletableFuture.completedFuture(batch.setPartition(previous.getPartition())
+                    .setProducerId(previous.getProducerId())
+                    .setBaseSequence(previous.getBaseSequence() + previous.getOffsetsCount())
+                    .build());
+        }
+        batch.setPartition(target.choosePartition(source.partition()));
+        return limited(plane.producerIds()
+                .of(Caller.cluster())
+                .get()
+                .thenApply(id -> batch.setProducerId(id).build()));
+    }
+
+    private CompletableFuture<Void> append(DeadLetterTarget target, DeadLetterBatch batch, ByteBuffer bytes) {
+        int leader = target.leader(batch.getPartition());
+        ForwardBatchRequest request = ForwardBatchRequest.newBuilder()
+                .setTopicId(batch.getTopicId())
+                .setPartition(batch.getPartition())
+                .setBatch(UnsafeByteOperations.unsafeWrap(bytes))
+                .build();
+        int size = bytes.array().length;
+        long before = inFlightBytes.getAndAdd(size);
+        return limited(onCallThread(() -> send(leader, request, before)))
+                .whenComplete((response, failure) -> inFlightBytes.addAndGet(-size))
+                .thenApply(response -> null);
+    }
+
+    private CompletableFuture<ForwardBatchResponse> send(int leader, ForwardBatchRequest request, long othersBytes) {
+        if (othersBytes >= IN_FLIGHT_BYTES_MAX) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
+                    "the node has " + othersBytes + " bytes of dead letters in flight, and the limit is "
+                            + IN_FLIGHT_BYTES_MAX,
+                    "if this persists, check the dead-letter topics with: varve cluster health");
+        }
+        return leader == peers.self()
+                ? DeadLetterAppends.append(plane, request)
+                : peers.forward(
+                        leader, request, ForwardBatchResponse.class, STEP_TIMEOUT, Outcome.OUTCOME_INDETERMINATE);
+    }
+
+    private static <T> CompletableFuture<T> limited(CompletableFuture<T> step) {
+        return step.orTimeout(STEP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Collects the offsets of the dead letters that fit into one batch. */
+    private static final class Prefix implements OriginalReader.Sink {
+        private final DeadLetterBatch.Builder batch = DeadLetterBatch.newBuilder();
+        private final DeadLetter.Source letters;
+        private final long roomBytes;
+        private long usedBytes;
+
+        Prefix(DeadLetter.Source letters, DeadLetterTarget target) {
+            this.letters = letters;
+            this.roomBytes = target.roomBytes();
+        }
+
+        @Override
+        public boolean take(DeadRecord record, DeadLetter letter) {
+            // The original may be gone when the batch is written, so the headers alone must fit too.
+            long copyBytes = letter.sizeBytes();
+            usedBytes += Math.max(letters.headersBytes(record), copyBytes > roomBytes ? 0 : copyBytes);
+            if (batch.getOffsetsCount() > 0 && usedBytes > Math.min(roomBytes, BATCH_BYTES)) {
+                return false;
+            }
+            batch.addOffsets(record.offset());
+            return true;
+        }
+    }
+
+    /** Encodes exactly one record for each dead record, because a repeated batch must have the same sequence numbers (P38). */
+    private static final class Encoder implements OriginalReader.Sink {
+        private final DeadLetter.Source letters;
+        private final BatchBuilder builder;
+        private final long nowMillis = System.currentTimeMillis(); // Retention would delete an old timestamp at once.
+
+        /** What is left after the headers of all remaining records. */
+        private long spareBytes;
+
+        Encoder(DeadLetter.Source letters, DeadLetterTarget target, List<DeadRecord> records) {
+            long headersBytes =
+                    records.stream().mapToLong(letters::headersBytes).sum();
+            target.requireRoom(headersBytes);
+            this.letters = letters;
+            this.builder = new BatchBuilder(BatchCodec.NONE, target.maxBatchBytes());
+            this.spareBytes = target.roomBytes() - headersBytes;
+        }
+
+        @Override
+        public boolean take(DeadRecord record, DeadLetter letter) {
+            spareBytes += letters.headersBytes(record);
+            DeadLetter fitting =
+                    letter.sizeBytes() <= spareBytes ? letter : letters.headersOf(record, Omission.OVERSIZED);
+            spareBytes -= fitting.sizeBytes();
+            if (!builder.tryAppend(nowMillis, fitting.key(), fitting.value(), fitting.headers())) {
+                throw new IllegalStateException("the dead letter of offset " + record.offset() + " exceeds its bound");
+            }
+            return true;
+        }
+
+        ByteBuffer build(DeadLetterBatch batch) {
+            return builder.build(batch.getProducerId(), (short) 0, batch.getBaseSequence());
+        }
+    }
+}
