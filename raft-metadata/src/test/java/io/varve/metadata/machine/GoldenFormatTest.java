@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -103,6 +104,23 @@ class GoldenFormatTest {
     private static List<CommandBody> freshStartCommands() {
         var ref = new BrokerRef(1, 2);
         return List.of(new CommandBody.ReportFreshStart(ref, List.of(new ReplicaId(uuid("orders"), 1))));
+    }
+
+    @Test
+    void shouldWriteGroupConfigsAsEver() throws IOException {
+        var changes = new TreeMap<String, Optional<String>>(
+                Map.of("queue.locks", Optional.empty(), "queue.order", Optional.of("key")));
+        List<CommandBody> commands = Stream.of(CommandBody.AlterGroupConfigs.Mode.values())
+                .<CommandBody>map(mode -> new CommandBody.AlterGroupConfigs("mailers", mode, changes))
+                .toList();
+        shouldWriteAsEver(commands, "commands-v1-group-configs.txt");
+
+        commands.forEach(world.atLevel(6)::apply);
+        byte[] bytes = SnapshotCodec.encode(world.image());
+        var lines = List.of(HexFormat.of().formatHex(bytes).split("(?<=\\G.{120})"));
+        assertThat(lines).isEqualTo(golden("snapshot-v1-group-configs.txt", lines));
+        assertThat(SnapshotCodec.decode(bytes).groupConfig("mailers").isOrdered())
+                .isTrue();
     }
 
     @Test

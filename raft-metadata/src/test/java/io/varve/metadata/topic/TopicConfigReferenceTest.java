@@ -4,6 +4,8 @@ package io.varve.metadata.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.GroupConfig;
+import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.topic.TopicConfigKey.OneOf;
 import io.varve.metadata.topic.TopicConfigKey.WholeNumber;
 import io.varve.metadata.topic.TopicConfigKey.WordList;
@@ -74,10 +76,58 @@ class TopicConfigReferenceTest {
             |---|---|---|---|
             """.formatted(FeatureRange.KAFKA_TOPICS);
 
+    private static final String QUEUE_INTRODUCTION = """
+
+            ## Configs for queues
+
+            `varve config get` lists these configs only for topics that set them. A queue also has
+            [configs of its own](queue-configs.md).
+            """;
+
+    private static final String GROUP_INTRODUCTION = """
+            # Queue configs
+
+            This page lists every config that a queue can have. They need [feature level %d](../operations/upgrade.md#feature-levels).
+            A queue is a share group, so Kafka's tools show and change the same configs:
+
+            ```
+            kafka-configs.sh --bootstrap-server localhost:9092 --entity-type groups --entity-name mailers \\
+                --alter --add-config share.record.lock.duration.ms=60000
+            ```
+
+            Times are in milliseconds, or have a unit, such as `30s`. Words may have any letter case. The names are Kafka's,
+            except those that begin with `queue.`. At most %d queues can have configs, and a consumer group can have none.
+
+            A queue that `varve queue create` or a native worker creates stores the *native defaults* as its configs. Unsetting
+            such a config returns to the default, not to the native default. A queue that is created with a dead-letter topic
+            keeps the default delivery limit.
+
+            ## Configs
+            """.formatted(FeatureRange.QUEUES, GroupConfigCatalog.MAX_GROUPS);
+
+    @Test
+    void shouldMatchTheReferencePageOfQueues() {
+        var page = new StringBuilder(GROUP_INTRODUCTION);
+        for (TopicConfigKey key : GroupConfigCatalog.all().values()) {
+            String nativeDefault = GroupConfig.NATIVE_DEFAULTS.values().get(key.name());
+            page.append("\n### `" + key.name() + "`\n\n" + wrap(code(key.meaning()), "") + "\n")
+                    .append(item("Default", (key.defaultValue().isEmpty() ? "Empty" : defaultValue(key)) + "."))
+                    .append(nativeDefault == null ? "" : item("Native default", "`" + nativeDefault + "`."))
+                    .append(item("Valid values", values(key) + "."));
+        }
+
+        GeneratedPage.check("docs/reference/queue-configs.md", page.toString());
+    }
+
     @Test
     void shouldMatchTheReferencePage() {
         var page = new StringBuilder(INTRODUCTION);
         TopicConfigCatalog.all().values().forEach(key -> page.append(section(key)));
+        page.append(QUEUE_INTRODUCTION);
+        var earlier = TopicConfigCatalog.acceptedAt(FeatureRange.QUEUES - 1);
+        TopicConfigCatalog.accepted().values().stream()
+                .filter(key -> !earlier.containsKey(key.name()))
+                .forEach(key -> page.append(section(key)));
         page.append(KAFKA_INTRODUCTION);
         KafkaConfigs.all().values().forEach(key -> page.append(row(key)));
 
