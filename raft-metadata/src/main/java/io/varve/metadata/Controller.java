@@ -115,12 +115,8 @@ public final class Controller {
     }
 
     /** Applies all changes or none. */
-    public CompletableFuture<Void> alterGroupConfigs(CommandBody.AlterGroupConfigs change, boolean validateOnly) {
-        var result = validateOnly
-                ? CompletableFuture.completedFuture(TopicRequests.dryRun(image.get(), change))
-                        .thenApply(Controller::unlessRefused)
-                : execute(once(change));
-        return result.thenApply(r -> null);
+    public CompletableFuture<Void> alterGroupConfigs(CommandBody.AlterGroupConfigs change) {
+        return execute(once(change)).thenApply(r -> null);
     }
 
     private CompletableFuture<TopicResult> onTopic(String name, Function<UUID, CommandBody> body, boolean dry) {

@@ -7,6 +7,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Caller;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -30,18 +31,38 @@ public record AdminOperations(
         return configs.groups();
     }
 
-    /** @param createOffsetsTopic creates the topic of the group coordinator if it is missing */
+    /** For a node without a group coordinator. */
     public static AdminOperations create(
             AdminContext context,
             AccessControl access,
             PartitionQueries partitions,
             RecordDeletions deletions,
             Supplier<CompletableFuture<Void>> createOffsetsTopic) {
+        return create(
+                context,
+                access,
+                partitions,
+                deletions,
+                createOffsetsTopic,
+                group -> CompletableFuture.completedFuture(null));
+    }
+
+    /**
+     * @param createOffsetsTopic creates the topic of the group coordinator if it is missing
+     * @param requireNoConsumerGroup fails if a consumer group has the name
+     */
+    public static AdminOperations create(
+            AdminContext context,
+            AccessControl access,
+            PartitionQueries partitions,
+            RecordDeletions deletions,
+            Supplier<CompletableFuture<Void>> createOffsetsTopic,
+            Function<String, CompletableFuture<Void>> requireNoConsumerGroup) {
         TopicAdmin topics = new TopicAdmin(context, partitions, deletions);
         return new AdminOperations(
                 topics,
                 new AutoTopicCreator(context, topics, createOffsetsTopic),
-                new ConfigAdmin(context),
+                new ConfigAdmin(context, new GroupConfigAdmin(context, requireNoConsumerGroup)),
                 new PlacementAdmin(context),
                 new ClusterAdmin(context, partitions),
                 new RecoveryAdmin(context),

@@ -28,9 +28,9 @@ public final class ConfigAdmin {
     private final AdminContext context;
     private final GroupConfigAdmin groups;
 
-    ConfigAdmin(AdminContext context) {
+    ConfigAdmin(AdminContext context, GroupConfigAdmin groups) {
         this.context = context;
-        this.groups = new GroupConfigAdmin(context);
+        this.groups = groups;
     }
 
     GroupConfigAdmin groups() {
@@ -108,7 +108,7 @@ public final class ConfigAdmin {
         return context.image().get();
     }
 
-    /** Authorizes a change to the configs of a group or of the cluster. Neither stores any, so the listener only chooses the response. */
+    /** Authorizes a change to the configs of the cluster or of a group, before the listener decodes it. */
     public void authorizeAlter(Caller caller, Resource resource, String name) {
         require(caller, Operation.OPERATION_ALTER_CONFIGS, resource, name);
     }

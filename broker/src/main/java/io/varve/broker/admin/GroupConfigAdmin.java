@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -37,9 +38,11 @@ public final class GroupConfigAdmin {
     private static final int MAX_TEXT_LENGTH = 1000;
 
     private final AdminContext context;
+    private final Function<String, CompletableFuture<Void>> requireNoConsumerGroup;
 
-    GroupConfigAdmin(AdminContext context) {
+    GroupConfigAdmin(AdminContext context, Function<String, CompletableFuture<Void>> requireNoConsumerGroup) {
         this.context = context;
+        this.requireNoConsumerGroup = requireNoConsumerGroup;
     }
 
     /** Needs DESCRIBE_CONFIGS on the group. A group without configs has {@link GroupConfig#DEFAULT}. */
@@ -123,11 +126,14 @@ public final class GroupConfigAdmin {
                 .filter(topic -> !topic.isEmpty())
                 .ifPresent(topic -> requireDeadLetterTopic(caller, image, group, topic));
         GroupConfig outcome = GroupConfigCommands.outcome(image, change);
+        // The first config makes the name that of a queue.
+        boolean isNew = !image.hasGroupConfig(group) && !outcome.values().isEmpty();
+        CompletableFuture<Void> checked =
+                isNew ? requireNoConsumerGroup.apply(group) : CompletableFuture.completedFuture(null);
         if (validateOnly) {
-            return CompletableFuture.completedFuture(outcome);
+            return checked.thenApply(free -> outcome);
         }
-        return context.controllerFor(caller)
-                .alterGroupConfigs(change, false)
+        return checked.thenCompose(free -> context.controllerFor(caller).alterGroupConfigs(change))
                 .thenApply(done -> context.image().get().groupConfig(group));
     }
 

@@ -9,8 +9,11 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.TransactionAccess;
+import io.varve.group.GroupConflicts;
 import io.varve.group.GroupCoordinator;
+import io.varve.group.GroupUse;
 import io.varve.group.TransactionalProducer;
+import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.internal.v1.ForwardGroupCallResponse;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
@@ -29,6 +32,7 @@ import io.varve.proto.v1.HeartbeatResponse;
 import io.varve.proto.v1.ListGroupsRequest;
 import io.varve.proto.v1.ListGroupsResponse;
 import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.RemoveMembersRequest;
 import io.varve.proto.v1.RemoveMembersResponse;
 import io.varve.proto.v1.ResetOffsetsRequest;
@@ -43,7 +47,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The operations on consumer groups. Each takes the {@link Caller} and authorizes it. <i>Thread-safe</i>; no method blocks.
+ * The operations on consumer groups and share groups. Each takes the {@link Caller} and authorizes it. <i>Thread-safe</i>; no method blocks.
  *
  * <p>A method throws a {@link BrokerException} if it refuses before it starts; after that, its future fails with one. A {@code varve.v1}
  * request is refused as a whole if one name in it is denied, and is forwarded to the group's coordinator. Futures may complete on the
@@ -57,6 +61,7 @@ public final class GroupOperations {
     private final GroupLags lags;
     private final OffsetResets resets;
     private final OffsetsBeyondEnd beyondEnd;
+    private final QueueNames queueNames;
 
     public GroupOperations(
             LocalGroups local,
@@ -71,6 +76,7 @@ public final class GroupOperations {
         this.lags = new GroupLags(offsets, System::currentTimeMillis);
         this.resets = new OffsetResets(router, lookup, offsets);
         this.beyondEnd = new OffsetsBeyondEnd(new ClusterOffsets(router, offsets, calls), System::nanoTime);
+        this.queueNames = new QueueNames(router, creator, calls);
     }
 
     /** For the health check: the offsets beyond the log end, in the groups and topics that the caller may describe. Never fails. */
@@ -160,6 +166,39 @@ public final class GroupOperations {
         return new GroupSession(local, creator, caller, onHeartbeat, onEnd);
     }
 
+    // The next four methods serve the operations on queues, which have authorized their caller. They work on any node.
+
+    /** Returns what the group id is used for. */
+    public CompletableFuture<GroupUse> use(String group) {
+        return queueNames.use(group);
+    }
+
+    /** Fails if a consumer group has this name, which a queue therefore cannot have. */
+    public CompletableFuture<Void> requireNoConsumerGroup(String queue) {
+        return use(queue).thenAccept(use -> refuseConsumerGroup(queue, use));
+    }
+
+    /** Fails if the queue's share group has members (Q21), or if the name is that of a consumer group. */
+    public CompletableFuture<Void> requireNoShareMembers(String queue) {
+        return use(queue).thenAccept(use -> {
+            refuseConsumerGroup(queue, use);
+            if (use.members() > 0) {
+                throw new BrokerException(GroupConflicts.hasMembers(queue, use.members()));
+            }
+        });
+    }
+
+    /** Deletes the queue's share group, if it has one. Fails if that has members. */
+    public CompletableFuture<Void> deleteShareGroup(String queue) {
+        return queueNames.deleteShareGroup(queue);
+    }
+
+    private static void refuseConsumerGroup(String queue, GroupUse use) {
+        if (use.type() == GroupUse.Type.CONSUMER) {
+            throw new BrokerException(GroupConflicts.isConsumerGroup(queue));
+        }
+    }
+
     // Kafka's clients find the coordinator themselves, and their requests are Kafka's own messages. A handler therefore
     // gets this node's
     // coordinator after the ACL check, and calls it directly, for that group and request only.
@@ -181,6 +220,16 @@ public final class GroupOperations {
         topics.stream()
                 .distinct()
                 .forEach(topic -> caller.require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic));
+        return coordinator;
+    }
+
+    /** As {@link #forSubscriber}, for a member of a share group. */
+    public GroupCoordinator forShareMember(Caller caller, String group, List<String> topics) {
+        GroupCoordinator coordinator = forSubscriber(caller, group, topics);
+        // Q23: a coordinator of an earlier release could not serve the group.
+        FeatureLevels.queueRefusal(local.topic.image()).ifPresent(refusal -> {
+            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
+        });
         return coordinator;
     }
 

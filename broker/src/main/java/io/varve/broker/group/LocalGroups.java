@@ -53,6 +53,7 @@ public final class LocalGroups {
         this.admissions = admissions;
         this.coordinator = coordinator;
         this.topic = topic;
+        coordinator.readQueueConfigsFrom(new ImageQueueConfigs(topic::image));
     }
 
     /** Runs a request that the node it arrived on has authorized. The client's ACLs still decide here which topics a pattern matches. */
@@ -82,6 +83,11 @@ public final class LocalGroups {
             case DELETE_GROUPS ->
                 delete(client, call.getDeleteGroups().getGroupsList())
                         .thenApply(response.getDeleteGroupsBuilder()::addAllResults);
+            case DESCRIBE_GROUP_USE ->
+                hinted(coordinator.use(call.getDescribeGroupUse()), call.getDescribeGroupUse())
+                        .thenApply(use -> response.setGroupUse(QueueNames.encode(use)));
+            case DELETE_SHARE_GROUP ->
+                hinted(coordinator.deleteShareGroup(call.getDeleteShareGroup()), call.getDeleteShareGroup());
             case REQUEST_NOT_SET ->
                 CompletableFuture.failedFuture(new BrokerException(
                         ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,

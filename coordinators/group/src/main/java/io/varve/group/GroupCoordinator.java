@@ -37,7 +37,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The consumer groups that this node coordinates: those whose partition of the internal topic it leads. No method blocks. Futures fail with a
+ * The consumer groups and share groups that this node coordinates: those whose partition of the internal topic it leads. No method blocks. Futures fail with a
  * {@link CoordinatorException} and complete on the coordinator's loop, so their dependents must not block. *Thread-safe.*
  */
 public final class GroupCoordinator implements AutoCloseable {
@@ -58,6 +58,7 @@ public final class GroupCoordinator implements AutoCloseable {
         void close();
     }
 
+    private final KafkaMachines machines;
     private final Coordinator<KafkaGroups> runtime;
 
     // Confined to the loop.
@@ -68,7 +69,7 @@ public final class GroupCoordinator implements AutoCloseable {
 
     /** @param onFailure receives unexpected exceptions, with a description of the failed activity */
     public GroupCoordinator(GroupSettings settings, Loop.Factory loops, BiConsumer<String, Throwable> onFailure) {
-        KafkaMachines machines = new KafkaMachines(settings, group -> sessions().groupChanged(group));
+        this.machines = new KafkaMachines(settings, group -> sessions().groupChanged(group));
         this.runtime = new Coordinator<>(
                 GroupSettings.TOPIC,
                 machines::machine,
@@ -89,6 +90,11 @@ public final class GroupCoordinator implements AutoCloseable {
     /** Returns the runtime, to which the node reports leadership, topics and isolation. */
     public Coordinator<KafkaGroups> runtime() {
         return runtime;
+    }
+
+    /** Tells the coordinator where the configs of queues are. Until then, no group has any. */
+    public void readQueueConfigsFrom(QueueConfigs source) {
+        machines.readQueueConfigsFrom(source);
     }
 
     // ---- members
@@ -260,6 +266,15 @@ public final class GroupCoordinator implements AutoCloseable {
 
     public CompletableFuture<Done> delete(GroupClient caller, String group) {
         return write(group, groups -> groups.delete(caller, group));
+    }
+
+    public CompletableFuture<GroupUse> use(String group) {
+        return read(GroupSettings.partitionOf(group), (groups, offset) -> groups.shares().use(group, offset));
+    }
+
+    /** Succeeds if there is no such share group, and fails if it has members. */
+    public CompletableFuture<Done> deleteShareGroup(String group) {
+        return write(group, groups -> groups.shares().delete(group));
     }
 
     /** Any change of a group; answered when it is stored. */

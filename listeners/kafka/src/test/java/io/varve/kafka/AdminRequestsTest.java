@@ -172,8 +172,6 @@ class AdminRequestsTest {
         assertThat(configs(new ConfigResource(ConfigResource.Type.BROKER_LOGGER, "1"))
                         .entries())
                 .isEmpty();
-        assertThat(configs(new ConfigResource(ConfigResource.Type.GROUP, "any")).entries())
-                .isEmpty();
     }
 
     @Test

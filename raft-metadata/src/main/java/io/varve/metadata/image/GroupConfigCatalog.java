@@ -164,7 +164,8 @@ public final class GroupConfigCatalog {
                         new WholeNumber(2000, Duration.ofMinutes(30).toMillis()),
                         15_000,
                         "How long the coordinator waits for a heartbeat of a Kafka share consumer before it removes the"
-                                + " consumer from the group."),
+                                + " consumer from the group. If the queue sets none of the three timing configs"
+                                + " (session, heartbeat and assignment), the node's settings for consumer groups apply."),
                 number(
                         HEARTBEAT_INTERVAL_MS,
                         new WholeNumber(100, 60_000),

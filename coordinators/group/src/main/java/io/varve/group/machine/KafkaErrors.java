@@ -19,6 +19,8 @@ final class KafkaErrors {
     static <R> R orRefusal(String group, Supplier<R> question) {
         try {
             return question.get();
+        } catch (WrongGroupTypeException e) {
+            throw new CoordinatorException(e.error());
         } catch (ApiException e) {
             throw new CoordinatorException(error(group, Errors.forException(e), String.valueOf(e.getMessage())));
         }

@@ -11,6 +11,8 @@ import io.varve.coordinator.core.Timers;
 import io.varve.coordinator.core.TopicsChange;
 import io.varve.coordinator.core.TopicsView;
 import io.varve.group.GroupClient;
+import io.varve.group.GroupConflicts;
+import io.varve.group.QueueConfigs;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
 import io.varve.proto.v1.CommittedOffset;
@@ -35,7 +37,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -43,6 +47,7 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
@@ -69,6 +74,7 @@ public final class KafkaGroups implements StateMachine {
     private final SnapshotRegistry snapshots = new SnapshotRegistry(new LogContext());
     private final GroupCoordinatorShard groups;
     private final OffsetProducers producers;
+    private final ShareGroups shares;
     private final ReadablePatterns patterns = new ReadablePatterns(snapshots);
     /** Topics in which some group may have a position, by what they were called. */
     private final Map<Uuid, String> read = new HashMap<>();
@@ -80,7 +86,9 @@ public final class KafkaGroups implements StateMachine {
             Function<SnapshotRegistry, Function<KafkaTimers, GroupCoordinatorShard>> made,
             Timers timers,
             Consumer<String> onGroupChanged,
-            Map<Long, CoordinatorPosition> admitted) {
+            Map<Long, CoordinatorPosition> admitted,
+            Supplier<QueueConfigs> queues) {
+        this.shares = new ShareGroups(this, snapshots, timers, queues);
         this.producers = new OffsetProducers(name, admitted);
         this.timers = timers;
         this.onGroupChanged = onGroupChanged;
@@ -94,6 +102,10 @@ public final class KafkaGroups implements StateMachine {
 
     public OffsetProducers producers() {
         return producers;
+    }
+
+    public ShareGroups shares() {
+        return shares;
     }
 
     TopicsView topics() {
@@ -162,6 +174,7 @@ public final class KafkaGroups implements StateMachine {
             producers.replayRecord(offset, producerId, producerEpoch);
         }
         patterns.replay(record);
+        shares.replay(record);
         if (record.value() != null
                 && record.value().message() instanceof OffsetCommitValue position
                 && record.key() instanceof org.apache.kafka.coordinator.group.generated.OffsetCommitKey key) {
@@ -209,6 +222,7 @@ public final class KafkaGroups implements StateMachine {
     /** Uses a timer, so that the cleanup is retried until its records are stored. */
     private void scheduleOffsetCleanup() {
         timers.set("offset-cleanup", 0, RETRY_MILLIS, this::deleteOffsetsOfDeletedTopics);
+        shares.scheduleTopicCleanup();
     }
 
     /** A topic that was recreated under the same name counts as deleted. */
@@ -253,6 +267,7 @@ public final class KafkaGroups implements StateMachine {
      */
     CoordinatorResult<ConsumerGroupHeartbeatResponseData, CoordinatorRecord> heartbeat(
             KafkaCaller caller, ConsumerGroupHeartbeatRequestData request) {
+        shares.requireNoQueue(request.groupId());
         try {
             return groups.consumerGroupHeartbeat(
                     caller, patterns.narrowed(request, caller.caller().mayRead(), topics.view()));
@@ -304,9 +319,14 @@ public final class KafkaGroups implements StateMachine {
             return Step.of(List.of(), OffsetMessages.committed(request, null, topics.view()));
         }
         var result = KafkaErrors.orRefusal(
-                request.getGroup(),
-                () -> groups.commitOffset(new KafkaCaller(caller, ApiKeys.OFFSET_COMMIT), storable));
+                request.getGroup(), () -> commit(new KafkaCaller(caller, ApiKeys.OFFSET_COMMIT), storable));
         return step(result, OffsetMessages.committed(request, result.response(), topics.view()));
+    }
+
+    CoordinatorResult<OffsetCommitResponseData, CoordinatorRecord> commit(
+            KafkaCaller caller, OffsetCommitRequestData request) {
+        shares.requireNoQueue(request.groupId());
+        return groups.commitOffset(caller, request);
     }
 
     /**
@@ -353,7 +373,7 @@ public final class KafkaGroups implements StateMachine {
     /** One result for each partition, in the same order; without an error it has no position any more. */
     public Step<List<CommittedOffset>> deletePositions(
             GroupClient caller, String group, List<PartitionName> partitions) {
-        MemberMessages.checkGroup(group);
+        checkConsumerGroup(group);
         var result = KafkaErrors.orRefusal(
                 group,
                 () -> groups.deleteOffsets(
@@ -381,16 +401,17 @@ public final class KafkaGroups implements StateMachine {
 
     // ---- groups
 
-    /** As of a snapshot, in no order. */
+    /** The consumer groups as of a snapshot, in no order. */
     public List<GroupListing> list(long offset) {
         return groups.listGroups(List.of(), List.of(), offset).stream()
+                .filter(group -> !GroupType.SHARE.toString().equalsIgnoreCase(group.groupType()))
                 .map(GroupDescriptions::listing)
                 .toList();
     }
 
     /** As of a snapshot, without its positions. */
     public GroupDescription.Builder describe(String group, long offset) {
-        MemberMessages.checkGroup(group);
+        checkConsumerGroup(group);
         ConsumerGroupDescribeResponseData.DescribedGroup described =
                 groups.consumerGroupDescribe(List.of(group), offset).get(0);
         if (described.errorCode() == Errors.NONE.code()) {
@@ -406,7 +427,18 @@ public final class KafkaGroups implements StateMachine {
     }
 
     public Step<Done> delete(GroupClient caller, String group) {
+        checkConsumerGroup(group);
+        return deleteAny(caller, group);
+    }
+
+    private void checkConsumerGroup(String group) {
         MemberMessages.checkGroup(group);
+        if (shares.isQueue(group)) {
+            throw new CoordinatorException(GroupConflicts.isQueue(group));
+        }
+    }
+
+    Step<Done> deleteAny(GroupClient caller, String group) {
         var result = groups.deleteGroups(new KafkaCaller(caller, ApiKeys.DELETE_GROUPS), List.of(group));
         short code = result.response().find(group).errorCode();
         if (code != Errors.NONE.code()) {

@@ -4,6 +4,7 @@ package io.varve.group.machine;
 import com.yammer.metrics.core.MetricsRegistry;
 import io.varve.coordinator.core.Timers;
 import io.varve.group.GroupSettings;
+import io.varve.group.QueueConfigs;
 import io.varve.record.CoordinatorPosition;
 import java.util.HashMap;
 import java.util.List;
@@ -24,7 +25,14 @@ import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 
 /** Makes Kafka's state machines, with the settings that they share. */
 public final class KafkaMachines {
+    /** The most members that Kafka's state machine allows in a share group. */
+    private static final int SHARE_MEMBERS_MAX = 1000;
+
+    /** How long after a lost initialization of a share group's partitions a heartbeat asks for it again. */
+    private static final int INITIALIZE_RETRY_MILLIS = 1000;
+
     private final Consumer<String> onGroupChanged;
+    private volatile QueueConfigs queues = QueueConfigs.NONE; // volatile: set by the thread that starts the node
     private final GroupCoordinatorConfig config;
     private final GroupConfigManager groupConfigs;
     /** By shard and producer id; see {@link OffsetProducers}. Confined to the coordinator's loop. */
@@ -41,7 +49,11 @@ public final class KafkaMachines {
                 properties,
                 false);
         this.config = new GroupCoordinatorConfig(all);
-        this.groupConfigs = new GroupConfigManager(Map.of(), config, new ShareGroupConfig(all));
+        this.groupConfigs = new KafkaGroupConfigs(config, new ShareGroupConfig(all), () -> queues);
+    }
+
+    public void readQueueConfigsFrom(QueueConfigs source) {
+        queues = source;
     }
 
     private static Map<String, Object> properties(GroupSettings settings) {
@@ -65,7 +77,26 @@ public final class KafkaMachines {
         p.put(
                 GroupCoordinatorConfig.OFFSETS_RETENTION_CHECK_INTERVAL_MS_CONFIG,
                 settings.expiryCheck().toMillis());
+        putShareProperties(p, settings);
         return p;
+    }
+
+    /** Share groups have the timing of consumer groups, unless their configs set another. */
+    private static void putShareProperties(Map<String, Object> p, GroupSettings settings) {
+        int session = (int) settings.sessionTimeout().toMillis();
+        int heartbeat = (int) settings.heartbeatInterval().toMillis();
+        p.put(GroupCoordinatorConfig.SHARE_GROUP_SESSION_TIMEOUT_MS_CONFIG, session);
+        p.put(GroupCoordinatorConfig.SHARE_GROUP_MIN_SESSION_TIMEOUT_MS_CONFIG, session);
+        p.put(GroupCoordinatorConfig.SHARE_GROUP_MAX_SESSION_TIMEOUT_MS_CONFIG, session);
+        p.put(GroupCoordinatorConfig.SHARE_GROUP_HEARTBEAT_INTERVAL_MS_CONFIG, heartbeat);
+        p.put(GroupCoordinatorConfig.SHARE_GROUP_MIN_HEARTBEAT_INTERVAL_MS_CONFIG, heartbeat);
+        p.put(GroupCoordinatorConfig.SHARE_GROUP_MAX_HEARTBEAT_INTERVAL_MS_CONFIG, heartbeat);
+        p.put(GroupCoordinatorConfig.SHARE_GROUP_MAX_SIZE_CONFIG, Math.min(SHARE_MEMBERS_MAX, settings.membersMax()));
+        p.put(GroupCoordinatorConfig.SHARE_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0);
+        p.put(GroupCoordinatorConfig.SHARE_GROUP_ASSIGNOR_OFFLOAD_ENABLE_CONFIG, false);
+        p.put(GroupCoordinatorConfig.SHARE_GROUP_INITIALIZE_RETRY_INTERVAL_MS_CONFIG, INITIALIZE_RETRY_MILLIS);
+        // Only Kafka's own runtime uses this timeout, but it is also the least retry interval.
+        p.put(GroupCoordinatorConfig.OFFSET_COMMIT_TIMEOUT_MS_CONFIG, INITIALIZE_RETRY_MILLIS);
     }
 
     /** An empty state. */
@@ -86,6 +117,7 @@ public final class KafkaMachines {
                         .build(),
                 shardTimers,
                 onGroupChanged,
-                admitted.computeIfAbsent(partition, absent -> new HashMap<>()));
+                admitted.computeIfAbsent(partition, absent -> new HashMap<>()),
+                () -> queues);
     }
 }

@@ -31,7 +31,12 @@ public final class KafkaMembers {
             KafkaCaller caller, JoinGroupRequestData request, CompletableFuture<JoinGroupResponseData> answer) {
         return groups -> waiting(
                 groups,
-                () -> groups.shard().classicGroupJoin(caller, request, answer),
+                () -> {
+                    if (groups.shares().isQueue(request.groupId())) {
+                        throw Errors.INCONSISTENT_GROUP_PROTOCOL.exception(); // The response has no room for a message.
+                    }
+                    return groups.shard().classicGroupJoin(caller, request, answer);
+                },
                 error -> answer.complete(new JoinGroupResponseData()
                         .setMemberId(request.memberId())
                         .setErrorCode(error.code())));

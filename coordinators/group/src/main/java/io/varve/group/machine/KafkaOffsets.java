@@ -7,13 +7,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
-import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResultCollection;
+import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
@@ -78,7 +79,7 @@ public final class KafkaOffsets {
                     ? Step.of(List.of(), new OffsetCommitResponseData())
                     : KafkaMembers.answered(
                             groups,
-                            () -> groups.shard().commitOffset(caller, storable),
+                            () -> groups.commit(caller, storable),
                             error -> OffsetCommitRequest.getErrorResponse(storable, error));
             step.answer().topics().forEach(topic -> named(topic, withIds));
             refused.forEach(topic -> add(step.answer().topics(), topic));
@@ -201,10 +202,14 @@ public final class KafkaOffsets {
         return (groups, offset) -> groups.shard().consumerGroupDescribe(ids, offset);
     }
 
-    public static Function<KafkaGroups, Step<DeletableGroupResultCollection>> delete(KafkaCaller caller, String group) {
+    /** The answer is empty, and nothing is deleted, if the group is a queue: its state must be deleted first (Q21). */
+    public static Function<KafkaGroups, Step<Optional<DeletableGroupResult>>> delete(KafkaCaller caller, String group) {
         return groups -> {
+            if (groups.shares().isQueue(group)) {
+                return Step.of(List.of(), Optional.empty());
+            }
             var result = groups.shard().deleteGroups(caller, List.of(group));
-            return groups.step(result, result.response());
+            return groups.step(result, Optional.of(result.response().find(group).duplicate()));
         };
     }
 }

@@ -146,6 +146,7 @@ public final class KafkaTransactionalOffsets {
         if (storable.topics().isEmpty()) {
             return Step.of(List.of(), new TxnOffsetCommitResponseData().setTopics(unknown));
         }
+        groups.shares().requireNoQueue(request.groupId());
         var result = groups.shard().commitTransactionalOffset(caller, storable);
         unknown.forEach(topic -> add(result.response().topics(), topic));
         return Step.of(

@@ -83,6 +83,7 @@ final class TestLog implements ShardPort {
         }
     }
 
+    final KafkaMachines machines;
     final ShardCore<KafkaGroups> core;
     final Deque<ByteBuffer> onTheWay = new ArrayDeque<>();
     final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -100,7 +101,7 @@ final class TestLog implements ShardPort {
     }
 
     TestLog(GroupSettings settings) {
-        KafkaMachines machines = new KafkaMachines(settings, changed::add);
+        machines = new KafkaMachines(settings, changed::add);
         core = new ShardCore<>("__consumer_offsets-0", timers -> machines.machine(0, timers), this, 1 << 20);
     }
 

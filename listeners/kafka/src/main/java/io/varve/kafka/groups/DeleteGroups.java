@@ -5,21 +5,19 @@ import io.varve.broker.Broker;
 import io.varve.group.machine.KafkaOffsets;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 
-/** Deletes groups that have no members. */
+/** Deletes groups that have no members. Deleting a share group deletes the whole queue (Q21). */
 public record DeleteGroups(Broker broker) implements Handler<DeleteGroupsRequestData> {
 
     @Override
     public void handle(Call call, DeleteGroupsRequestData request) {
         call.answer(GroupRequests.each(
                         request.groupsNames().stream().distinct().toList(),
-                        group -> broker.groups()
-                                .forDelete(call.caller(), group)
-                                .write(group, KafkaOffsets.delete(GroupRequests.caller(call), group))
-                                .thenApply(found -> found.find(group).duplicate()),
+                        group -> delete(call, group),
                         (group, error) ->
                                 new DeletableGroupResult().setGroupId(group).setErrorCode(error.code()))
                 .thenApply(results -> {
@@ -27,5 +25,20 @@ public record DeleteGroups(Broker broker) implements Handler<DeleteGroupsRequest
                     answer.results().addAll(results);
                     return answer;
                 }));
+    }
+
+    private CompletableFuture<DeletableGroupResult> delete(Call call, String group) {
+        return broker.groups()
+                .forDelete(call.caller(), group)
+                .write(group, KafkaOffsets.delete(GroupRequests.caller(call), group))
+                .thenCompose(result ->
+                        result.map(CompletableFuture::completedFuture).orElseGet(() -> deleteQueue(call, group)));
+    }
+
+    private CompletableFuture<DeletableGroupResult> deleteQueue(Call call, String queue) {
+        return broker.groups()
+                .deleteShareGroup(queue)
+                .thenCompose(done -> broker.admin().groupConfigs().delete(call.caller(), queue))
+                .thenApply(done -> new DeletableGroupResult().setGroupId(queue));
     }
 }

@@ -3,7 +3,9 @@ package io.varve.kafka.topics;
 
 import io.varve.broker.Broker;
 import io.varve.broker.admin.ConfigAdmin;
+import io.varve.broker.admin.GroupConfigAdmin;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
@@ -18,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
@@ -29,7 +32,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** AlterConfigs and IncrementalAlterConfigs. Only the configs of topics can be changed. */
+/** AlterConfigs and IncrementalAlterConfigs. Only the configs of topics and groups can be changed. */
 public record AlterConfigs(Broker broker) {
     private static final Set<String> MOVE_LIMITS = Set.of(
             "leader.replication.throttled.rate",
@@ -44,9 +47,14 @@ public record AlterConfigs(Broker broker) {
     /**
      * @param clearsThrottle whether it only removes a node's replication throttles, which do not exist here
      * @param change decodes the request against the topic's current configs
+     * @param groupChange decodes the request for a group
      */
     private record Wanted(
-            byte type, String name, boolean clearsThrottle, Function<TopicImage, TopicConfigChange> change) {
+            byte type,
+            String name,
+            boolean clearsThrottle,
+            Function<TopicImage, TopicConfigChange> change,
+            Supplier<GroupConfigRequests.Change> groupChange) {
         String key() {
             return type + ":" + name;
         }
@@ -61,7 +69,8 @@ public record AlterConfigs(Broker broker) {
                         one.resourceType(),
                         one.resourceName(),
                         false,
-                        topic -> ConfigChangeDecoder.replace(dialect(), topic, List.copyOf(one.configs()))))
+                        topic -> ConfigChangeDecoder.replace(dialect(), topic, List.copyOf(one.configs())),
+                        () -> GroupConfigRequests.replace(List.copyOf(one.configs()))))
                 .toList();
         call.answer(alter(call, wanted, request.validateOnly())
                 .thenApply(results -> new AlterConfigsResponseData()
@@ -80,7 +89,8 @@ public record AlterConfigs(Broker broker) {
                         one.resourceType(),
                         one.resourceName(),
                         clearsThrottle(one),
-                        topic -> ConfigChangeDecoder.change(dialect(), topic, List.copyOf(one.configs()))))
+                        topic -> ConfigChangeDecoder.change(dialect(), topic, List.copyOf(one.configs())),
+                        () -> GroupConfigRequests.change(List.copyOf(one.configs()))))
                 .toList();
         call.answer(alter(call, wanted, request.validateOnly())
                 .thenApply(results -> new IncrementalAlterConfigsResponseData()
@@ -108,6 +118,7 @@ public record AlterConfigs(Broker broker) {
 
     private CompletableFuture<List<Result>> alter(Call call, List<Wanted> wanted, boolean validateOnly) {
         List<Result> results = new ArrayList<>();
+        List<CompletableFuture<Result>> ofGroups = new ArrayList<>();
         ConfigAdmin configs = broker.admin().configs();
         var batch = configs.alterEach(call.caller(), validateOnly);
         Set<String> twice = DuplicateNames.of(wanted.stream().map(Wanted::key));
@@ -123,6 +134,10 @@ public record AlterConfigs(Broker broker) {
                 if (twice.contains(one.key())) {
                     throw Errors.INVALID_REQUEST.exception("resource " + one.name() + " is named twice");
                 }
+                if (resource == Resource.RESOURCE_GROUP) {
+                    ofGroups.add(alterGroup(call, one, validateOnly));
+                    continue;
+                }
                 TopicConfigChange change = one.clearsThrottle()
                         ? TopicConfigChange.getDefaultInstance()
                         : one.change().apply(topic(one));
@@ -135,7 +150,8 @@ public record AlterConfigs(Broker broker) {
                 results.add(new Result(one.type(), one.name(), Codes.error(e).code(), Codes.sentence(e)));
             }
         }
-        return batch.submit().thenApply(done -> {
+        return batch.submit().thenCombine(Futures.all(ofGroups), (done, groups) -> {
+            results.addAll(groups);
             done.forEach(result -> results.add(new Result(
                     ConfigResource.Type.TOPIC.id(),
                     result.getTopic(),
@@ -145,11 +161,26 @@ public record AlterConfigs(Broker broker) {
         });
     }
 
+    /** The future never fails: the result has the error. */
+    private CompletableFuture<Result> alterGroup(Call call, Wanted one, boolean validateOnly) {
+        if (one.name().isEmpty()) {
+            throw Errors.INVALID_REQUEST.exception("there are no default configs for all groups: name a group");
+        }
+        GroupConfigRequests.Change change = one.groupChange().get();
+        GroupConfigAdmin groups = broker.admin().groupConfigs();
+        var altered = change.replaces()
+                ? groups.replace(call.caller(), one.name(), change.set(), validateOnly)
+                : groups.alter(call.caller(), one.name(), change.set(), change.unset(), validateOnly);
+        return altered.handle((done, failure) -> failure == null
+                ? new Result(one.type(), one.name(), Errors.NONE.code(), null)
+                : new Result(one.type(), one.name(), Codes.error(failure).code(), Codes.sentence(failure)));
+    }
+
     private TopicImage topic(Wanted one) {
         if (one.type() != ConfigResource.Type.TOPIC.id()) {
             throw Errors.INVALID_REQUEST.exception(
-                    "only topic configs can be altered; a node reads its settings from node.yaml when it starts,"
-                            + " and reassignments are throttled with varve reassign apply --throttle");
+                    "only topic and group configs can be altered; a node reads its settings from node.yaml when it"
+                            + " starts, and reassignments are throttled with varve reassign apply --throttle");
         }
         if (one.name().isEmpty()) {
             throw Errors.INVALID_REQUEST.exception("there are no default configs for all topics: name a topic");

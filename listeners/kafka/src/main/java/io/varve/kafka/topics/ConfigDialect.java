@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.topics;
 
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.topic.KafkaConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicConfigKey;
@@ -46,12 +45,10 @@ record ConfigDialect(int featureLevel) {
         }
     }
 
-    /** Until an upgrade is finalized, Kafka's defaults are accepted and dropped, as the previous release does. */
+    /** Until an upgrade is finalized, the defaults of newer configs are accepted and dropped, because DescribeConfigs shows them. */
     private boolean isDefaultThatCannotBeStored(String name, String value) {
-        TopicConfigKey key = KafkaConfigs.all().get(name);
-        return featureLevel < FeatureRange.KAFKA_TOPICS
-                && key != null
-                && key.defaultValue().equals(value);
+        TopicConfigKey key = TopicConfigCatalog.accepted().get(name);
+        return key != null && storedName(name).isEmpty() && key.defaultValue().equals(value);
     }
 
     private static void requireUnlimited(String difference) {

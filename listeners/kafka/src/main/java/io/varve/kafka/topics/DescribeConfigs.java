@@ -26,7 +26,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
 
-/** Describes the configs of topics and nodes, including those that have their default. */
+/** Describes the configs of topics, groups and nodes, including those that have their default. */
 public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsRequestData> {
 
     @Override
@@ -62,12 +62,14 @@ public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsR
                 .imageForConfigs(call.caller(), aclResource(asked.resourceType()), asked.resourceName());
         return switch (ConfigResource.Type.forId(asked.resourceType())) {
             case TOPIC -> CompletableFuture.completedFuture(topic(image, asked.resourceName()));
-            // Kafka's tools and UIs ask for these too. None of them has a config here.
-            case BROKER_LOGGER, CLIENT_METRICS, GROUP -> CompletableFuture.completedFuture(new DescribeConfigsResult());
+            case GROUP -> CompletableFuture.completedFuture(group(image, asked.resourceName()));
+            // Kafka's tools and UIs ask for these too. Neither has a config here.
+            case BROKER_LOGGER, CLIENT_METRICS -> CompletableFuture.completedFuture(new DescribeConfigsResult());
             default ->
                 CompletableFuture.completedFuture(refused(
                         Errors.INVALID_REQUEST,
-                        "only topics and brokers have configs, not resources of type " + asked.resourceType()));
+                        "only topics, groups and brokers have configs, not resources of type "
+                                + asked.resourceType()));
         };
     }
 
@@ -77,17 +79,27 @@ public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsR
             MetadataError unknown = TopicRequests.unknown(name);
             return refused(Codes.of(unknown.reason()), unknown.message());
         }
+        return result(TopicConfigValues.of(topic.get()));
+    }
+
+    /** As in Kafka, a group that does not exist has the defaults. */
+    private static DescribeConfigsResult group(MetadataImage image, String name) {
+        return name.isEmpty()
+                ? refused(Errors.INVALID_REQUEST, "there are no default configs for all groups: name a group")
+                : result(GroupConfigRequests.values(image.groupConfig(name)));
+    }
+
+    private static DescribeConfigsResult result(List<TopicConfigValues.Value> values) {
         DescribeConfigsResult result = new DescribeConfigsResult();
-        TopicConfigValues.of(topic.get())
-                .forEach(config -> result.configs()
-                        .add(new DescribeConfigsResourceResult()
-                                .setName(config.name())
-                                .setValue(config.value())
-                                .setReadOnly(config.readOnly())
-                                .setConfigSource(config.source().id())
-                                .setConfigType(config.type().id())
-                                .setDocumentation(config.meaning())
-                                .setSynonyms(synonyms(config))));
+        values.forEach(config -> result.configs()
+                .add(new DescribeConfigsResourceResult()
+                        .setName(config.name())
+                        .setValue(config.value())
+                        .setReadOnly(config.readOnly())
+                        .setConfigSource(config.source().id())
+                        .setConfigType(config.type().id())
+                        .setDocumentation(config.meaning())
+                        .setSynonyms(synonyms(config))));
         return result;
     }
 

@@ -12,7 +12,7 @@ import org.apache.kafka.common.message.ListConfigResourcesRequestData;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData.ConfigResource;
 
-/** Lists the topics and nodes. Version 0 asks only for client metrics subscriptions, of which there are none. */
+/** Lists the topics, the nodes, and the groups that have configs. Version 0 asks only for client metrics subscriptions, of which there are none. */
 public record ListConfigResources(Broker broker) implements Handler<ListConfigResourcesRequestData> {
 
     @Override
@@ -24,6 +24,9 @@ public record ListConfigResources(Broker broker) implements Handler<ListConfigRe
         }
         if (call.version() > 0 && isAsked(request, Type.BROKER)) {
             image.brokers().keySet().forEach(id -> add(answer, Type.BROKER, id.toString()));
+        }
+        if (call.version() > 0 && isAsked(request, Type.GROUP)) {
+            image.groupConfigs().keySet().forEach(group -> add(answer, Type.GROUP, group));
         }
         call.answer(answer);
     }

@@ -25,7 +25,7 @@ final class TopicConfigValues {
             boolean readOnly,
             String meaning) {
         boolean isSet() {
-            return source == ConfigSource.TOPIC_CONFIG;
+            return source != ConfigSource.DEFAULT_CONFIG;
         }
     }
 
