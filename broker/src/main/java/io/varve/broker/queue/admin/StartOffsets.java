@@ -2,6 +2,9 @@
 package io.varve.broker.queue.admin;
 
 import io.varve.metadata.image.GroupConfig;
+import io.varve.metadata.image.TopicImage;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.QueueStart;
 import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.OffsetQuery;
 
@@ -24,6 +27,15 @@ public final class StartOffsets {
         return config.lookBack()
                 .map(age -> query.setTimestampMs(Math.max(0, nowMillis - age.toMillis())))
                 .orElseGet(() -> query.setEnd(true))
+                .build();
+    }
+
+    static QueueStart start(TopicImage topic, int partition, long offset) {
+        return QueueStart.newBuilder()
+                .setTopicId(Uuids.toBytes(topic.id()))
+                .setPartition(partition)
+                .setOffset(offset)
+                .setPartitionCount(topic.partitions().size())
                 .build();
     }
 }

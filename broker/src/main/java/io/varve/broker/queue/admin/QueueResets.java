@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.queue.admin;
+
+import io.varve.broker.admin.AdminErrors;
+import io.varve.broker.admin.GroupConfigAdmin;
+import io.varve.broker.data.ResetPositions;
+import io.varve.broker.error.Futures;
+import io.varve.broker.security.Caller;
+import io.varve.group.GroupUse;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.AdministerQueueLeaderRequest;
+import io.varve.proto.internal.v1.AdministerQueueLeaderResponse;
+import io.varve.proto.internal.v1.QueueStarts;
+import io.varve.proto.internal.v1.QueueStateKeys;
+import io.varve.proto.internal.v1.QueueTopics;
+import io.varve.proto.v1.OffsetReset;
+import io.varve.proto.v1.OffsetResetResult;
+import io.varve.proto.v1.QueuePartitionDescription;
+import io.varve.proto.v1.ResetQueueRequest;
+import io.varve.proto.v1.ResetQueueResponse;
+import io.varve.queue.core.QueuePartition;
+import io.varve.queue.state.StateMessages;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.ToLongFunction;
+
+/** Resets and deletes queues that have no workers (Q21). Every step is safe to repeat. <i>Thread-safe.</i> */
+record QueueResets(QueueCluster cluster, QueueDescriptions descriptions, GroupConfigAdmin configs) {
+    /** @param mustExist false to give state to a queue that does not exist yet */
+    CompletableFuture<ResetQueueResponse> reset(Caller caller, ResetQueueRequest request, boolean mustExist) {
+        String queue = request.getQueue();
+        Map<String, TopicImage> topics = new HashMap<>();
+        var positions = new ResetPositions(
+                "queue " + queue, request.getResetsList(), name -> topics.computeIfAbsent(name, cluster::topic));
+        return (mustExist ? cluster.existing(caller, queue) : cluster.stored(caller, queue))
+                .thenCompose(stored -> descriptions.partitions(caller, queue, stored))
+                .thenCompose(before -> positions
+                        .find(cluster.offsets(), firstUnfinished(before), QueueCluster.queryTimeout(caller))
+                        .thenCombine(cluster.use(caller, queue), (results, use) -> response(before, results, use)))
+                .thenCompose(response -> {
+                    requireDistinct(queue, response.getResultsList());
+                    return request.getDryRun()
+                            ? CompletableFuture.completedFuture(response)
+                            : store(caller, queue, topics, response.getResultsList())
+                                    .thenApply(done -> response);
+                });
+    }
+
+    private static ToLongFunction<OffsetReset> firstUnfinished(List<QueuePartitionDescription.Builder> partitions) {
+        Map<String, Long> offsets = new HashMap<>();
+        partitions.forEach(
+                one -> offsets.put(one.getTopic() + ":" + one.getPartition(), one.getFirstUnfinishedOffset()));
+        return reset -> offsets.getOrDefault(reset.getTopic() + ":" + reset.getPartition(), -1L);
+    }
+
+    private static ResetQueueResponse response(
+            List<QueuePartitionDescription.Builder> before, List<OffsetResetResult> results, GroupUse use) {
+        int workers = before.stream().mapToInt(one -> one.getWorkers()).max().orElse(0);
+        return ResetQueueResponse.newBuilder()
+                .addAllResults(results)
+                .setWorkers(Math.max(workers, use.members()))
+                .build();
+    }
+
+    private static void requireDistinct(String queue, List<OffsetResetResult> sorted) {
+        for (int i = 1; i < sorted.size(); i++) {
+            OffsetResetResult one = sorted.get(i);
+            if (one.getTopic().equals(sorted.get(i - 1).getTopic())
+                    && one.getPartition() == sorted.get(i - 1).getPartition()) {
+                throw AdminErrors.invalid("queue %s: the request resets %s:%d more than once"
+                        .formatted(queue, one.getTopic(), one.getPartition()));
+            }
+        }
+    }
+
+    private CompletableFuture<Void> store(
+            Caller caller, String queue, Map<String, TopicImage> topics, List<OffsetResetResult> results) {
+        QueueStarts.Builder starts = QueueStarts.newBuilder().setQueue(queue).setReplace(true);
+        List<QueuePartition> partitions = new ArrayList<>();
+        for (OffsetResetResult one : results) {
+            if (!one.hasError()) {
+                TopicImage topic = Objects.requireNonNull(topics.get(one.getTopic()));
+                starts.addPartitions(StartOffsets.start(topic, one.getPartition(), one.getNewOffset()));
+                partitions.add(new QueuePartition(queue, topic.id(), one.getPartition()));
+            }
+        }
+        return closeUnused(caller, queue, partitions)
+                .thenCompose(
+                        closed -> cluster.retrying(caller, () -> cluster.states().start(starts.build())));
+    }
+
+    /**
+     * Deletes the state of these topics, or the whole queue if there are none. The configs go last: a queue that kept its state without them would
+     * continue with Kafka's defaults, and discard records.
+     */
+    CompletableFuture<Void> delete(Caller caller, String queue, List<TopicImage> topics) {
+        QueueTopics.Builder request = QueueTopics.newBuilder().setQueue(queue);
+        topics.forEach(topic -> request.addTopicIds(Uuids.toBytes(topic.id())));
+        CompletableFuture<Void> stateDeleted = cluster.existing(caller, queue)
+                .thenCompose(stored -> closeUnused(
+                        caller, queue, partitions(queue, topics.isEmpty() ? cluster.topics(stored) : topics)))
+                .thenCompose(
+                        closed -> cluster.retrying(caller, () -> cluster.states().delete(request.build())));
+        if (!topics.isEmpty()) {
+            return stateDeleted;
+        }
+        return stateDeleted
+                .thenCompose(
+                        done -> cluster.retrying(caller, () -> cluster.groups().deleteShareGroup(queue)))
+                .thenCompose(done -> configs.delete(caller, queue))
+                .thenAccept(none -> {});
+    }
+
+    private static List<QueuePartition> partitions(String queue, List<TopicImage> topics) {
+        return topics.stream()
+                .flatMap(topic ->
+                        topic.partitions().stream().map(one -> new QueuePartition(queue, topic.id(), one.partition())))
+                .toList();
+    }
+
+    /** Fails with NON_EMPTY_GROUP if the queue has members, or one of the partitions has workers. A partition without a leader has none. */
+    private CompletableFuture<?> closeUnused(Caller caller, String queue, List<QueuePartition> partitions) {
+        return cluster.retrying(caller, () -> cluster.groups().requireNoShareMembers(queue))
+                .thenCompose(empty -> {
+                    MetadataImage image = cluster.image();
+                    Map<Integer, QueueStateKeys.Builder> byLeader = new TreeMap<>();
+                    for (QueuePartition one : partitions) {
+                        image.partition(one.topicId(), one.partition())
+                                .map(PartitionImage::leader)
+                                .filter(leader -> leader != 0)
+                                .ifPresent(leader -> byLeader.computeIfAbsent(
+                                                leader, node -> QueueStateKeys.newBuilder())
+                                        .addKeys(StateMessages.key(one)));
+                    }
+                    List<CompletableFuture<AdministerQueueLeaderResponse>> calls = new ArrayList<>();
+                    byLeader.forEach((leader, keys) -> calls.add(cluster.askLeader(
+                            leader,
+                            AdministerQueueLeaderRequest.newBuilder().setClose(keys),
+                            QueueCluster.queryTimeout(caller))));
+                    return Futures.all(calls);
+                });
+    }
+}

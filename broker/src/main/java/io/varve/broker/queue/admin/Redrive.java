@@ -1,0 +1,347 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.queue.admin;
+
+import io.varve.broker.admin.AdminErrors;
+import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.ReadSession;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.AdministerQueueLeaderRequest;
+import io.varve.proto.internal.v1.AdministerQueueLeaderResponse;
+import io.varve.proto.internal.v1.RedriveOffsets;
+import io.varve.proto.v1.AppendRequest;
+import io.varve.proto.v1.CommitOffsetsRequest;
+import io.varve.proto.v1.CommittedOffset;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.FetchOffsetsRequest;
+import io.varve.proto.v1.NewRecord;
+import io.varve.proto.v1.OffsetQuery;
+import io.varve.proto.v1.OffsetResult;
+import io.varve.proto.v1.OffsetToCommit;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.PartitionName;
+import io.varve.proto.v1.ReadRequest;
+import io.varve.proto.v1.ReadResponse;
+import io.varve.proto.v1.RedrivePosition;
+import io.varve.proto.v1.RedriveRequest;
+import io.varve.proto.v1.RedriveResponse;
+import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.StoredRecord;
+import io.varve.queue.core.QueuePartition;
+import io.varve.queue.state.StateMessages;
+import io.varve.record.Murmur2;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of {@code Redrive} (Q13). It reads once from the first partition of the dead-letter topic that has dead letters left, acts on them, and
+ * then commits its progress, so a failed call is repeated at least once. It checks the caller's ACLs itself, and acts as the node. <i>Its steps run
+ * one after the other, on any thread.</i>
+ */
+final class Redrive {
+    private static final String GROUP_SUFFIX = ".redrive";
+    private static final int MAX_RECORDS = 10_000;
+    private static final int READ_BYTES = 2 << 20;
+    private static final int APPEND_BYTES = 64 << 10;
+    private static final int ANY_PARTITION = -1;
+
+    private final QueueCluster cluster;
+    private final DataPlane data;
+    private final Caller caller;
+    private final Caller node;
+    private final RedriveRequest request;
+    private final TopicImage deadLetters;
+    private final @Nullable TopicImage target;
+    private final List<RedrivePosition> left = new ArrayList<>();
+    private final RedriveResponse.Builder response = RedriveResponse.newBuilder();
+
+    /** @throws BrokerException if the request is refused */
+    Redrive(QueueCluster cluster, DataPlane data, Caller caller, RedriveRequest request) {
+        this.cluster = cluster;
+        this.data = data;
+        this.caller = caller;
+        this.node = Caller.cluster().during("Redrive", "", caller.timeLeft());
+        this.request = request;
+        if (request.getMaxRecords() < 0 || request.getSinceMs() < 0) {
+            throw AdminErrors.invalid("max_records and since_ms must be 0 or more, but are " + request.getMaxRecords()
+                    + " and " + request.getSinceMs());
+        }
+        String name = cluster.image()
+                .groupConfig(request.getQueue())
+                .deadLetterTopic()
+                .orElseThrow(() -> new BrokerException(
+                        ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                        "queue " + request.getQueue() + " has no dead-letter topic to redrive from",
+                        "deliver records again with varve queue reset"));
+        this.deadLetters = topic(Operation.OPERATION_READ, name);
+        this.target = request.getToTopic().isEmpty() ? null : topic(Operation.OPERATION_WRITE, request.getToTopic());
+        response.setDeadLetterTopic(name);
+    }
+
+    private TopicImage topic(Operation operation, String name) {
+        caller.require(operation, Resource.RESOURCE_TOPIC, name);
+        return cluster.topic(name);
+    }
+
+    CompletableFuture<RedriveResponse> run() {
+        return locate().thenCompose(located -> left.isEmpty() ? CompletableFuture.completedFuture(null) : advance())
+                .thenApply(done -> response.addAllNext(left)
+                        .setRemaining(left.stream()
+                                .mapToLong(one -> one.getEndOffset() - one.getOffset())
+                                .sum())
+                        .build());
+    }
+
+    // ---- what is left
+
+    private CompletableFuture<Void> locate() {
+        Map<Integer, RedrivePosition> wanted = wanted();
+        var fetch = FetchOffsetsRequest.newBuilder().setGroup(request.getQueue() + GROUP_SUFFIX);
+        List<OffsetQuery> queries = new ArrayList<>();
+        for (int partition : wanted.keySet()) {
+            fetch.addPartitions(
+                    PartitionName.newBuilder().setTopic(deadLetters.name()).setPartition(partition));
+            var query = QueueCluster.query(deadLetters.name(), partition);
+            queries.add(query.setBeginning(true).build());
+            queries.add(query.setEnd(true).build());
+            queries.add(query.setTimestampMs(request.getSinceMs()).build());
+        }
+        return cluster.retrying(
+                        caller,
+                        () -> cluster.groups()
+                                .fetchOffsets(node, fetch.build())
+                                .thenApply(fetched -> requireAll(fetched.getOffsetsList())))
+                .thenAcceptBoth(cluster.findAll(caller, queries), (committed, found) -> {
+                    Iterator<CommittedOffset> progress = committed.iterator();
+                    Iterator<OffsetResult> offsets = found.iterator();
+                    for (RedrivePosition one : wanted.values()) {
+                        long start = Math.max(progress.next().getOffset(), offsets.next().getOffset());
+                        long end = Math.min(one.getEndOffset(), offsets.next().getOffset());
+                        addLeft(one.getPartition(), Math.max(start, one.getOffset()), end, offsets.next());
+                    }
+                });
+    }
+
+    private Map<Integer, RedrivePosition> wanted() {
+        Map<Integer, RedrivePosition> wanted = new TreeMap<>();
+        for (RedrivePosition one : request.getPositionsList()) {
+            if (deadLetters.partition(one.getPartition()).isEmpty()) {
+                throw AdminErrors.invalid("the dead-letter topic %s has %d partitions, but a position names partition %d"
+                        .formatted(deadLetters.name(), deadLetters.partitions().size(), one.getPartition()));
+            }
+            wanted.put(one.getPartition(), one);
+        }
+        if (wanted.isEmpty()) {
+            deadLetters
+                    .partitions()
+                    .forEach(one -> wanted.put(one.partition(), position(one.partition(), 0, Long.MAX_VALUE)));
+        }
+        return wanted;
+    }
+
+    private void addLeft(int partition, long start, long end, OffsetResult since) {
+        if (start >= end) {
+            return;
+        }
+        long first = request.getSinceMs() == 0 ? start : Math.min(end, Math.max(start, since.getOffset()));
+        response.setSkipped(response.getSkipped() + first - start);
+        if (first < end) {
+            left.add(position(partition, first, end));
+        }
+    }
+
+    private static RedrivePosition position(int partition, long offset, long endOffset) {
+        return RedrivePosition.newBuilder()
+                .setPartition(partition)
+                .setOffset(offset)
+                .setEndOffset(endOffset)
+                .build();
+    }
+
+    private static List<CommittedOffset> requireAll(List<CommittedOffset> offsets) {
+        for (CommittedOffset one : offsets) {
+            if (one.hasError()) {
+                throw new BrokerException(one.getError());
+            }
+        }
+        return offsets;
+    }
+
+    // ---- one read
+
+    private CompletableFuture<Void> advance() {
+        RedrivePosition at = left.remove(0);
+        int maxRecords = request.getMaxRecords() == 0 ? MAX_RECORDS : Math.min(MAX_RECORDS, request.getMaxRecords());
+        ReadSession session = data.reads(node, (why, othersWait) -> {});
+        return session.read(ReadRequest.newBuilder()
+                        .setTopic(deadLetters.name())
+                        .setPartition(at.getPartition())
+                        .setOffset(at.getOffset())
+                        .setMaxRecords(maxRecords)
+                        .setMaxBytes(READ_BYTES)
+                        .build())
+                .thenCompose(read -> {
+                    long next = Math.min(read.getNextOffset(), at.getEndOffset());
+                    if (next < at.getEndOffset()) {
+                        left.add(0, position(at.getPartition(), next, at.getEndOffset()));
+                    }
+                    return redriveAll(letters(read, next)).thenCompose(done -> commit(at.getPartition(), next));
+                })
+                .orTimeout(caller.timeLeft().toNanos(), TimeUnit.NANOSECONDS)
+                .whenComplete((done, failure) -> session.close());
+    }
+
+    private List<StoredDeadLetter> letters(ReadResponse read, long endOffset) {
+        List<StoredDeadLetter> letters = new ArrayList<>();
+        for (StoredRecord record : read.getRecordsList()) {
+            if (record.getOffset() < endOffset) {
+                StoredDeadLetter.parse(record)
+                        .filter(letter -> letter.original().queue().equals(request.getQueue()))
+                        .filter(letter -> request.getSinceMs() == 0 || record.getTimestampMs() >= request.getSinceMs())
+                        .ifPresentOrElse(letters::add, () -> response.setSkipped(response.getSkipped() + 1));
+            }
+        }
+        return letters;
+    }
+
+    private CompletableFuture<Void> redriveAll(List<StoredDeadLetter> letters) {
+        Map<QueuePartition, SortedSet<Long>> originals = new HashMap<>();
+        letters.forEach(letter -> originals
+                .computeIfAbsent(letter.original(), partition -> new TreeSet<>())
+                .add(letter.originalOffset()));
+        MetadataImage image = cluster.image();
+        Map<QueuePartition, String> topics = new HashMap<>();
+        for (QueuePartition partition : originals.keySet()) {
+            image.topic(partition.topicId())
+                    .filter(topic -> !topic.internal()
+                            && topic.partition(partition.partition()).isPresent())
+                    .ifPresent(topic -> topics.put(partition, topic.name()));
+        }
+        Set.copyOf(topics.values())
+                .forEach(topic -> caller.require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic)); // Q22
+        Map<QueuePartition, Set<Long>> gone = new ConcurrentHashMap<>(originals);
+        List<CompletableFuture<Void>> calls = new ArrayList<>();
+        topics.forEach((partition, topic) -> {
+            List<Long> offsets = List.copyOf(Objects.requireNonNull(originals.get(partition)));
+            calls.add((request.getDryRun() ? belowLogStart(topic, partition, offsets) : atLeader(partition, offsets))
+                    .thenAccept(found -> gone.put(partition, Set.copyOf(found))));
+        });
+        return Futures.all(calls).thenCompose(done -> {
+            List<StoredDeadLetter> orphans = letters.stream()
+                    .filter(one -> gone.getOrDefault(one.original(), Set.of()).contains(one.originalOffset()))
+                    .toList();
+            response.setRedriven(letters.size() - orphans.size());
+            return produce(orphans);
+        });
+    }
+
+    private CompletableFuture<List<Long>> belowLogStart(String topic, QueuePartition partition, List<Long> offsets) {
+        var start = QueueCluster.query(topic, partition.partition()).setBeginning(true);
+        return cluster.findAll(caller, List.of(start.build()))
+                .thenApply(found -> offsets.stream()
+                        .filter(offset -> offset < found.get(0).getOffset())
+                        .toList());
+    }
+
+    /** The future has the offsets that the log no longer has. */
+    private CompletableFuture<List<Long>> atLeader(QueuePartition partition, List<Long> offsets) {
+        var call = AdministerQueueLeaderRequest.newBuilder()
+                .setRedrive(RedriveOffsets.newBuilder()
+                        .setKey(StateMessages.key(partition))
+                        .addAllOffsets(offsets));
+        return cluster.retrying(caller, () -> {
+                    int leader = cluster.image()
+                            .partition(partition.topicId(), partition.partition())
+                            .map(PartitionImage::leader)
+                            .filter(id -> id != 0)
+                            .orElse(cluster.context().peers().self()); // This node then words the refusal.
+                    return cluster.askLeader(leader, call, caller.timeLeft());
+                })
+                .thenApply(AdministerQueueLeaderResponse::getGoneOffsetsList);
+    }
+
+    // ---- originals that are gone
+
+    private CompletableFuture<Void> produce(List<StoredDeadLetter> orphans) {
+        List<NewRecord> copies = target == null
+                ? List.of()
+                : orphans.stream()
+                        .filter(StoredDeadLetter::hasCopy)
+                        .map(StoredDeadLetter::copy)
+                        .toList();
+        response.setProduced(copies.size()).setGone(orphans.size() - copies.size());
+        CompletableFuture<Void> appended = CompletableFuture.completedFuture(null);
+        if (target != null && !request.getDryRun()) {
+            for (AppendRequest append : appends(target, copies)) {
+                appended = appended.thenCompose(previous -> data.appends().append(node, append))
+                        .thenAccept(done -> response.setThrottleMs(caller.produced(append.getSerializedSize())));
+            }
+        }
+        return appended;
+    }
+
+    /** Each copy goes to the partition of its key, in its order. */
+    private static List<AppendRequest> appends(TopicImage topic, List<NewRecord> copies) {
+        int partitions = topic.partitions().size();
+        List<AppendRequest> appends = new ArrayList<>();
+        copies.stream()
+                .collect(Collectors.groupingBy(copy -> copy.hasKeyBytes()
+                        ? Murmur2.partitionOf(copy.getKeyBytes().toByteArray(), partitions)
+                        : ANY_PARTITION))
+                .forEach((partition, records) -> {
+                    var append = AppendRequest.newBuilder().setTopic(topic.name());
+                    if (partition != ANY_PARTITION) {
+                        append.setPartition(partition);
+                    }
+                    long bytes = 0;
+                    for (NewRecord record : records) {
+                        if (append.getRecordsCount() > 0 && bytes + record.getSerializedSize() > APPEND_BYTES) {
+                            appends.add(append.build());
+                            append.clearRecords();
+                            bytes = 0;
+                        }
+                        append.addRecords(record);
+                        bytes += record.getSerializedSize();
+                    }
+                    appends.add(append.build());
+                });
+        return appends;
+    }
+
+    private CompletableFuture<Void> commit(int partition, long offset) {
+        if (request.getDryRun()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CommitOffsetsRequest commit = CommitOffsetsRequest.newBuilder()
+                .setGroup(request.getQueue() + GROUP_SUFFIX)
+                .addOffsets(OffsetToCommit.newBuilder()
+                        .setTopic(deadLetters.name())
+                        .setTopicId(Uuids.toBytes(deadLetters.id()))
+                        .setPartition(partition)
+                        .setOffset(offset))
+                .build();
+        return cluster.retrying(
+                caller,
+                () -> cluster.groups()
+                        .commitOffsets(node, commit)
+                        .thenAccept(committed -> requireAll(committed.getResultsList())));
+    }
+}
