@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.diagnostics;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.metadata.image.GroupConfigCatalog;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.ShellWord;
+import io.varve.proto.v1.ClusterProblem;
+import io.varve.proto.v1.ExplainResponse;
+import io.varve.proto.v1.QueueCounts;
+import io.varve.proto.v1.QueueDescription;
+import io.varve.proto.v1.QueuePartitionDescription;
+import io.varve.proto.v1.QueueStall;
+import io.varve.queue.state.QueueStates;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToLongFunction;
+
+/** Explains the state of a queue. Each reason is reported once, for the first partition that has it. */
+final class QueueExplanations {
+    private static final long UNKNOWN = -1;
+
+    /** Locks "keep expiring" if at least this many have, and they are at least a tenth of the deliveries. */
+    private static final int EXPIRED_LOCKS_MIN = 3;
+
+    /** Retention is near when the oldest unfinished record has reached this share of {@code retention.ms}. */
+    private static final double RETENTION_SHARE = 0.8;
+
+    private final QueueDescription queue;
+    private final MetadataImage image;
+    private final String name;
+    private final String argument;
+    private final Map<String, ClusterProblem> problems = new LinkedHashMap<>();
+    private final List<ClusterProblem> notices = new ArrayList<>();
+
+    private QueueExplanations(QueueDescription queue, MetadataImage image) {
+        this.queue = queue;
+        this.image = image;
+        this.name = "queue " + queue.getQueue();
+        this.argument = ShellWord.of(queue.getQueue());
+    }
+
+    /** A missing coordinator is the explanation, and any other error of the description is thrown as a {@link BrokerException}. */
+    static ExplainResponse of(QueueDescription queue, MetadataImage image) {
+        if (queue.hasError() && !queue.getError().getRetriable()) {
+            throw new BrokerException(queue.getError());
+        }
+        return new QueueExplanations(queue, image).explain();
+    }
+
+    private ExplainResponse explain() {
+        ExplainResponse.Builder response = ExplainResponse.newBuilder();
+        if (queue.hasError()) {
+            return response.setSummary(name + " cannot be described")
+                    .addProblems(problem(
+                            "COORDINATOR_NOT_AVAILABLE",
+                            "its acknowledgements cannot be stored: "
+                                    + queue.getError().getMessage(),
+                            "`varve why " + QueueStates.TOPIC.name() + "`"))
+                    .build();
+        }
+        queue.getPartitionsList().forEach(this::checkError);
+        queue.getPartitionsList().forEach(this::checkStall);
+        checkWorkers();
+        queue.getPartitionsList().forEach(this::checkRetention);
+        checkLocks();
+        checkLosses();
+        return response.setSummary("%s has %d workers, %d partitions and a lag of %d records, of which %d are acquired"
+                        .formatted(
+                                name,
+                                workers(),
+                                queue.getPartitionsCount(),
+                                sum(QueuePartitionDescription::getLag),
+                                sum(one -> one.getRecords().getAcquired())))
+                .addAllProblems(problems.values())
+                .addAllNotices(notices)
+                .build();
+    }
+
+    private void checkError(QueuePartitionDescription one) {
+        if (!one.hasError()) {
+            return;
+        }
+        String cause = one.getError().getMessage();
+        long dead = one.getRecords().getDead();
+        if (one.getOpen() && dead > 0 && !queue.getDeadLetterTopic().isEmpty()) {
+            add(
+                    "DEAD_LETTERS_NOT_COPIED",
+                    "%s cannot copy %d dead records of %s to %s: %s"
+                            .formatted(name, dead, label(one), queue.getDeadLetterTopic(), cause),
+                    "the leader retries, and the records wait; `varve why " + queue.getDeadLetterTopic() + "`");
+        } else {
+            add(
+                    ErrorReasons.name(one.getError().getReason()),
+                    name + " has a failure in " + label(one) + ": " + cause,
+                    "`varve why " + label(one) + "` and `varve why " + QueueStates.TOPIC.name() + "`");
+        }
+    }
+
+    private void checkStall(QueuePartitionDescription one) {
+        QueueCounts records = one.getRecords();
+        String stopped = name + " reads no more from " + label(one) + ", because ";
+        if (one.getStall() == QueueStall.QUEUE_STALL_LOCK_LIMIT) {
+            add(
+                    "QUEUE_LOCK_LIMIT",
+                    "%s delivers no more from %s, because its workers hold %d records, which is the limit"
+                            .formatted(name, label(one), records.getAcquired()),
+                    "check that the workers acknowledge, or " + raise(GroupConfigCatalog.MAX_RECORD_LOCKS));
+        } else if (one.getStall() != QueueStall.QUEUE_STALL_UNSPECIFIED && one.getStallKeyOffset() >= 0) {
+            add(
+                    "QUEUE_KEY_BLOCKED",
+                    stopped + "%d records wait for earlier ones of their keys, most for the one at offset %d"
+                            .formatted(records.getBlocked(), one.getStallKeyOffset()),
+                    "make a worker accept or reject that record, or " + raise(GroupConfigCatalog.MAX_PENDING));
+        } else if (one.getStall() == QueueStall.QUEUE_STALL_PENDING_LIMIT) {
+            add(
+                    "QUEUE_PENDING_LIMIT",
+                    stopped + "it is at its limit with %d delayed and %d dead records"
+                            .formatted(records.getDelayed(), records.getDead()),
+                    "wait until they are due, or " + raise(GroupConfigCatalog.MAX_PENDING));
+        } else if (one.getStall() == QueueStall.QUEUE_STALL_NODE_LIMIT) {
+            add(
+                    "QUEUE_NODE_LIMIT",
+                    stopped + "the unfinished records of all queues fill the memory of node " + one.getLeader(),
+                    "find the queues with many delayed, blocked or dead records with `varve queue describe`");
+        }
+    }
+
+    private void checkWorkers() {
+        long waiting = sum(one ->
+                one.getLag() - one.getRecords().getDelayed() - one.getRecords().getDead());
+        if (workers() == 0 && sum(one -> one.getRecords().getAcquired()) == 0 && waiting > 0) {
+            String message = name + " has no workers, and " + waiting + " records wait";
+            addForQueue(problem("QUEUE_WITHOUT_WORKERS", message, "start its workers").toBuilder()
+                    .setSinceMs(max(QueuePartitionDescription::getOldestAgeMs))
+                    .build());
+        }
+    }
+
+    /** Q16: retention does not wait for queues. */
+    private void checkRetention(QueuePartitionDescription one) {
+        long retentionMillis = image.topic(one.getTopic())
+                .filter(TopicConfigCatalog::isDeleted)
+                .map(topic -> TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_MS))
+                .orElse(UNKNOWN);
+        if (retentionMillis > 0 && one.getOldestAgeMs() >= retentionMillis * RETENTION_SHARE) {
+            add(
+                    "QUEUE_RETENTION_NEAR",
+                    "the oldest unfinished record of %s in %s is %d s old, and retention deletes records after %d s"
+                            .formatted(name, label(one), one.getOldestAgeMs() / 1000, retentionMillis / 1000),
+                    "add workers, or keep records longer: `varve topic alter " + one.getTopic()
+                            + " --set retention.ms=TIME`");
+        }
+    }
+
+    private void checkLocks() {
+        long expired = sum(one -> one.getTotals().getExpiredLocks());
+        long deliveries = sum(one -> one.getTotals().getDeliveries());
+        if (expired >= EXPIRED_LOCKS_MIN && expired * 10 >= deliveries) {
+            addForQueue(problem(
+                    "QUEUE_LOCKS_EXPIRING",
+                    "the locks of %d of the last %d deliveries of %s have expired".formatted(expired, deliveries, name),
+                    "let workers take fewer records or renew their locks, or "
+                            + raise(GroupConfigCatalog.LOCK_DURATION_MS)));
+        }
+    }
+
+    private void checkLosses() {
+        long discarded = sum(one -> one.getTotals().getDiscarded());
+        if (discarded > 0) {
+            notices.add(problem(
+                    "QUEUE_RECORDS_DISCARDED",
+                    name + " has discarded " + discarded + " dead records for lack of a dead-letter topic",
+                    queue.getDeadLetterTopic().isEmpty()
+                            ? "keep future ones: `varve queue alter " + argument + " --set "
+                                    + GroupConfigCatalog.DEAD_LETTER_TOPIC + "=TOPIC`"
+                            : "none: it now copies them to " + queue.getDeadLetterTopic()));
+        }
+        long expired = sum(one -> one.getTotals().getExpired());
+        if (expired > 0) {
+            notices.add(problem(
+                    "QUEUE_RECORDS_EXPIRED",
+                    "retention has deleted " + expired + " records before " + name + " had finished them",
+                    "add workers, or raise the retention of its topics"));
+        }
+    }
+
+    private long workers() {
+        return Math.max(0, max(QueuePartitionDescription::getWorkers));
+    }
+
+    private long max(ToLongFunction<QueuePartitionDescription> value) {
+        return queue.getPartitionsList().stream().mapToLong(value).max().orElse(UNKNOWN);
+    }
+
+    /** Unknown values count as 0. */
+    private long sum(ToLongFunction<QueuePartitionDescription> value) {
+        return queue.getPartitionsList().stream()
+                .mapToLong(value)
+                .filter(known -> known > 0)
+                .sum();
+    }
+
+    private String raise(String config) {
+        return "raise the limit: `varve queue alter " + argument + " --set " + config + "=N`";
+    }
+
+    private static String label(QueuePartitionDescription one) {
+        return one.getTopic() + ":" + one.getPartition();
+    }
+
+    private void addForQueue(ClusterProblem problem) {
+        problems.put(problem.getReason(), problem);
+    }
+
+    /** Adds a problem of one partition. */
+    private void add(String reason, String message, String next) {
+        ClusterProblem first = problems.getOrDefault(reason, problem(reason, message, next));
+        problems.put(
+                reason,
+                first.toBuilder()
+                        .setAffectedPartitions(first.getAffectedPartitions() + 1)
+                        .build());
+    }
+
+    private ClusterProblem problem(String reason, String message, String next) {
+        return HealthCheck.problem(reason, "queue=" + queue.getQueue(), message, UNKNOWN, 0, next);
+    }
+}
