@@ -149,7 +149,8 @@ public final class GroupConfigCatalog {
                         "",
                         false,
                         "The topic that receives the records that were rejected or have reached the delivery limit. It"
-                                + " must have errors.deadletterqueue.group.enable=true. If empty, such records are discarded."),
+                                + " must enable the topic config errors.deadletterqueue.group.enable. If the name is empty,"
+                                + " such records are discarded."),
                 words(
                         DEAD_LETTER_COPY_RECORD,
                         List.of("false", "true"),

@@ -53,7 +53,12 @@ public final class ImageInvariants {
     static Optional<String> violation(Draft draft) {
         var image = draft.image();
         for (var r : draft.records()) {
-            if (r instanceof PartitionRecord p) {
+            if (r instanceof GroupConfigRecord g) {
+                var problem = groupViolation(image, g.group());
+                if (problem.isPresent()) {
+                    return problem;
+                }
+            } else if (r instanceof PartitionRecord p) {
                 // A topic may have been removed again by the same command.
                 var topic = image.topic(p.topicId());
                 var now = image.partition(p.topicId(), p.partition().partition());
@@ -62,11 +67,6 @@ public final class ImageInvariants {
                     if (problem.isPresent()) {
                         return problem;
                     }
-                }
-            } else if (r instanceof GroupConfigRecord g) {
-                var problem = groupViolation(image, g.group());
-                if (problem.isPresent()) {
-                    return problem;
                 }
             } else if (r instanceof BrokerRecord b && isNewlyFenced(draft, b.broker())) {
                 var problem = fencedInSync(image, b.broker());

@@ -2,13 +2,16 @@
 package io.varve.kafka.groups;
 
 import io.varve.broker.Broker;
+import io.varve.broker.error.BrokerException;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.machine.KafkaCaller;
 import io.varve.kafka.wire.Call;
+import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import java.util.List;
 import java.util.Objects;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -20,13 +23,31 @@ public record ShareGroupHeartbeat(Broker broker) implements Handler<ShareGroupHe
     @Override
     public void handle(Call call, ShareGroupHeartbeatRequestData request) {
         List<String> topics = Objects.requireNonNullElse(request.subscribedTopicNames(), List.of());
-        GroupCoordinator coordinator = broker.groups().forShareMember(call.caller(), request.groupId(), topics);
+        GroupCoordinator coordinator;
+        try {
+            coordinator = broker.groups().forShareMember(call.caller(), request.groupId(), topics);
+        } catch (BrokerException e) {
+            if (Codes.error(e) != Errors.UNSUPPORTED_VERSION) {
+                throw e;
+            }
+            // Q23: for this code, clients show a text of their own instead of the one that names the upgrade.
+            call.answer(invalid(Codes.sentence(e.error())));
+            return;
+        }
         String problem = problem(request, topics);
         if (problem != null) {
-            throw Errors.INVALID_REQUEST.exception(problem);
+            call.answer(invalid(problem));
+            return;
         }
         KafkaCaller caller = GroupRequests.caller(call);
         call.answer(coordinator.write(request.groupId(), groups -> groups.shares().heartbeat(caller, request)));
+    }
+
+    /** The response that Kafka's classes build from an exception has no message. */
+    private static ShareGroupHeartbeatResponseData invalid(String why) {
+        return new ShareGroupHeartbeatResponseData()
+                .setErrorCode(Errors.INVALID_REQUEST.code())
+                .setErrorMessage(why);
     }
 
     private static @Nullable String problem(ShareGroupHeartbeatRequestData request, List<String> topics) {
