@@ -1,0 +1,337 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.queue.leader;
+
+import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.Reply;
+import io.varve.loop.Loop;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
+import io.varve.queue.core.PendingBudget;
+import io.varve.queue.core.QueueCore;
+import io.varve.queue.core.QueuePartition;
+import io.varve.queue.core.QueueStatus;
+import io.varve.queue.leader.LeaderHost.Leadership;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The cores that a node has open. It opens one for the first worker (Q2), and ends the turn only for those that had an event or are due. A core that
+ * was fenced, or whose leader epoch or mode has changed, is replaced without its workers noticing more than the end of their locks (Q8).
+ *
+ * <p><i>Confined to the queue loop</i>, except for the constructor and {@link #session}.
+ */
+public final class LeaderCores {
+    private static final long NEVER = Long.MAX_VALUE;
+
+    /** The most open cores, and the most attachments of all workers together, on one node. */
+    public record Limits(int cores, int attachments) {
+        public static final Limits DEFAULT = new Limits(10_000, 200_000);
+    }
+
+    final Loop loop;
+    final LeaderHost host;
+    final PendingBudget budget;
+    private final Limits limits;
+    private final Map<QueuePartition, OpenCore> cores = new LinkedHashMap<>();
+    private final Set<OpenCore> touched = new LinkedHashSet<>();
+    private final NavigableSet<OpenCore> sleeping = new TreeSet<>(
+            Comparator.<OpenCore>comparingLong(core -> core.wakeMillis).thenComparingLong(core -> core.number));
+    private final Set<WorkerSession> changedSessions = new LinkedHashSet<>();
+    private final NavigableSet<PendingFetch> fetches = new TreeSet<>(
+            Comparator.<PendingFetch>comparingLong(fetch -> fetch.wakeMillis).thenComparingLong(fetch -> fetch.number));
+    private long wakeUpMillis = NEVER;
+    private long numbers;
+    private int attachments;
+    private @Nullable Error shutdown;
+
+    public LeaderCores(Loop loop, LeaderHost host, PendingBudget budget, Limits limits) {
+        this.loop = loop;
+        this.host = host;
+        this.budget = budget;
+        this.limits = limits;
+    }
+
+    /** Creates the session of one worker. It costs nothing until it attaches. */
+    public WorkerSession session(WorkerSession.Client client) {
+        return new WorkerSession(this, client);
+    }
+
+    /** The loop's owner calls this after each turn. */
+    public void endOfTurn() {
+        long now = steadyMillis();
+        try {
+            while (!sleeping.isEmpty() && sleeping.first().wakeMillis <= now) {
+                touched.add(sleeping.pollFirst());
+            }
+            while (!fetches.isEmpty() && fetches.first().wakeMillis <= now) {
+                PendingFetch due = fetches.first();
+                fetches.remove(due);
+                changedSessions.add(due.session);
+            }
+            while (!touched.isEmpty() || !changedSessions.isEmpty()) {
+                if (touched.isEmpty()) {
+                    takeFirst(changedSessions).endOfTurn();
+                } else {
+                    endTurn(takeFirst(touched));
+                }
+            }
+        } finally { // An exception must not stop the timers.
+            scheduleWakeUp(now);
+        }
+    }
+
+    private static <T> T takeFirst(Set<T> set) {
+        Iterator<T> all = set.iterator();
+        T first = all.next();
+        all.remove();
+        return first;
+    }
+
+    private void endTurn(OpenCore core) {
+        sleeping.remove(core);
+        core.apply(open -> {
+            open.endOfTurn();
+            core.wakeMillis = open.nextWakeMillis();
+        });
+        if (!core.isClosed() && core.wakeMillis != NEVER) {
+            sleeping.add(core);
+        }
+    }
+
+    private void scheduleWakeUp(long now) {
+        long next = Math.min(
+                sleeping.isEmpty() ? NEVER : sleeping.first().wakeMillis,
+                fetches.isEmpty() ? NEVER : fetches.first().wakeMillis);
+        if (next < wakeUpMillis) {
+            wakeUpMillis = next;
+            loop.schedule(TimeUnit.MILLISECONDS.toNanos(next <= now ? 1 : next - now), () -> {
+                if (wakeUpMillis == next) {
+                    wakeUpMillis = NEVER;
+                }
+            });
+        }
+    }
+
+    /** Compares every core with {@link LeaderHost#leadership}. The node calls this when its metadata or its isolation has changed. */
+    public void recheck() {
+        for (OpenCore core : List.copyOf(cores.values())) {
+            try {
+                recheck(core, host.leadership(core.partition()));
+            } catch (CoordinatorException refusal) {
+                end(core, refusal.error());
+            }
+        }
+    }
+
+    private void recheck(OpenCore core, Leadership now) {
+        Leadership before = core.leadership();
+        if (now.leaderEpoch() != before.leaderEpoch()) {
+            replace(core, reopened(core, "the partition has a new leader epoch"));
+        } else if (!now.settings().mode().equals(before.settings().mode())) {
+            replace(core, reopened(core, "its isolation level, order, locks or delays were changed"));
+        } else if (!now.equals(before)) {
+            core.configure(now);
+        }
+    }
+
+    private static Error reopened(OpenCore core, String why) {
+        return ErrorReasons.error(
+                ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH,
+                core.leadership().name() + ": the leader loads the state again, because " + why,
+                "try again",
+                Outcome.OUTCOME_INDETERMINATE,
+                Map.of());
+    }
+
+    /** Returns what the matching open cores report. */
+    public Map<QueuePartition, QueueStatus> statuses(Predicate<QueuePartition> filter) {
+        Map<QueuePartition, QueueStatus> found = new LinkedHashMap<>();
+        for (OpenCore core : matching(filter)) {
+            core.apply(open -> found.put(core.partition(), open.status()));
+        }
+        return found;
+    }
+
+    /** Closes the matching cores (Q21). If one of them has a worker, it closes none and returns the error. */
+    public @Nullable Error closeUnused(Predicate<QueuePartition> filter) {
+        List<OpenCore> found = matching(filter);
+        for (OpenCore core : found) {
+            if (!core.attachments.isEmpty()) {
+                return ErrorReasons.error(
+                        ErrorReason.ERROR_REASON_NON_EMPTY_GROUP,
+                        core.leadership().name() + ": the number of workers is " + core.attachments.size()
+                                + ", but it must be 0",
+                        "stop the queue's workers, and try again",
+                        Outcome.OUTCOME_NOT_APPLIED,
+                        Map.of());
+            }
+        }
+        found.forEach(core -> end(core, reopened(core, "the queue is being reset or deleted")));
+        return null;
+    }
+
+    /** See {@link QueueCore#redrive}. It opens the core if necessary. */
+    public void redrive(QueuePartition partition, List<Long> offsets, Reply<List<Long>> reply) {
+        try {
+            open(partition).run(core -> core.redrive(offsets, reply));
+        } catch (CoordinatorException refusal) {
+            reply.failed(refusal.error());
+        }
+    }
+
+    /** Closes all cores, and refuses to open any from now on. */
+    public void closeAll(Error why) {
+        shutdown = why;
+        matching(partition -> true).forEach(core -> end(core, why));
+    }
+
+    private List<OpenCore> matching(Predicate<QueuePartition> filter) {
+        return cores.values().stream()
+                .filter(core -> filter.test(core.partition()))
+                .toList();
+    }
+
+    // ---- for sessions and cores
+
+    long steadyMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(loop.nowNanos());
+    }
+
+    long nextNumber() {
+        return numbers++;
+    }
+
+    /** @throws CoordinatorException if this node must not serve the partition */
+    Leadership leadership(QueuePartition partition) {
+        if (shutdown != null) {
+            throw new CoordinatorException(shutdown);
+        }
+        return host.leadership(partition);
+    }
+
+    /** @throws CoordinatorException if the core cannot be opened here */
+    OpenCore open(QueuePartition partition) {
+        OpenCore core = cores.get(partition);
+        if (core == null) {
+            Leadership leadership = leadership(partition);
+            requireRoom(leadership.name(), "open partitions of queues", cores.size(), limits.cores());
+            core = new OpenCore(this, nextNumber(), partition, leadership);
+            core.start();
+            cores.put(partition, core);
+            touch(core);
+        }
+        return core;
+    }
+
+    /** @throws CoordinatorException if the core cannot be opened here, or the node has too many attachments */
+    Attachment attach(WorkerSession session, QueuePartition partition) {
+        requireRoom("queue " + partition.queue(), "attachments of workers", attachments, limits.attachments());
+        Attachment attachment = new Attachment(session, open(partition));
+        attachments++;
+        return attachment;
+    }
+
+    void detached() {
+        attachments--;
+    }
+
+    private static void requireRoom(String subject, String what, int count, int limit) {
+        if (count >= limit) {
+            throw new CoordinatorException(ErrorReasons.error(
+                    ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
+                    subject + ": this node has " + count + " " + what + ", and the limit is " + limit,
+                    "stop unused workers, or add nodes",
+                    Outcome.OUTCOME_NOT_APPLIED,
+                    Map.of()));
+        }
+    }
+
+    /** Cores end their turn in the order of their last events, which lets a session choose the partition that comes first. */
+    void touch(OpenCore core) {
+        touched.remove(core);
+        touched.add(core);
+    }
+
+    void changed(WorkerSession session) {
+        changedSessions.add(session);
+    }
+
+    /** Ends a turn for the fetch's session at this time, instead of the time that was set before. */
+    void wakeAt(PendingFetch fetch, long atMillis) {
+        fetches.remove(fetch);
+        fetch.wakeMillis = atMillis;
+        fetches.add(fetch);
+    }
+
+    void forget(PendingFetch fetch) {
+        fetches.remove(fetch);
+    }
+
+    void failed(OpenCore core, Throwable failure) {
+        host.failed("running " + core.leadership().name(), failure);
+        end(
+                core,
+                ErrorReasons.error(
+                        ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
+                        core.leadership().name() + ": the leader has dropped its state after an unexpected error",
+                        "try again; the leader's log has the cause",
+                        Outcome.OUTCOME_INDETERMINATE,
+                        Map.of()));
+    }
+
+    void closedItself(OpenCore core, @Nullable Error cause) {
+        if (cause == null || cause.getReason() == ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH) {
+            replace(core, cause); // Q4
+        } else if (cause.getReason() == ErrorReason.ERROR_REASON_FENCED_LEADER_EPOCH) {
+            // Another node leads, and this node's metadata does not name it yet.
+            end(
+                    core,
+                    cause.toBuilder()
+                            .setReason(ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER)
+                            .build());
+        } else {
+            end(core, cause);
+        }
+    }
+
+    private void end(OpenCore core, Error why) {
+        remove(core, why).forEach(attachment -> attachment.end(why));
+    }
+
+    private void replace(OpenCore core, @Nullable Error why) {
+        for (Attachment attachment : remove(core, why)) {
+            try {
+                attachment.join(open(core.partition()));
+            } catch (CoordinatorException refusal) {
+                attachment.end(refusal.error());
+            }
+        }
+    }
+
+    /** Closes the core, and returns the attachments that it had. */
+    private List<Attachment> remove(OpenCore core, @Nullable Error why) {
+        if (core.isClosed()) {
+            return List.of();
+        }
+        cores.remove(core.partition());
+        touched.remove(core);
+        sleeping.remove(core);
+        core.close(why);
+        List<Attachment> workers = List.copyOf(core.attachments);
+        core.attachments.clear();
+        workers.forEach(Attachment::dropReservations);
+        return workers;
+    }
+}
