@@ -12,6 +12,9 @@ import io.varve.broker.data.RecordDeletions;
 import io.varve.broker.diagnostics.Diagnostics;
 import io.varve.broker.group.GroupOperations;
 import io.varve.broker.group.LocalGroups;
+import io.varve.broker.queue.NodeQueues;
+import io.varve.broker.queue.QueueOperations;
+import io.varve.broker.queue.admin.QueueAdmin;
 import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
@@ -36,7 +39,7 @@ public record Broker(
         Coordinators coordinators,
         Diagnostics diagnostics) {
     /** The operations that coordinators serve. */
-    public record Coordinators(GroupOperations groups, TransactionOperations transactions) {}
+    public record Coordinators(GroupOperations groups, TransactionOperations transactions, QueueOperations queues) {}
 
     public GroupOperations groups() {
         return coordinators.groups();
@@ -44,6 +47,10 @@ public record Broker(
 
     public TransactionOperations transactions() {
         return coordinators.transactions();
+    }
+
+    public QueueOperations queues() {
+        return coordinators.queues();
     }
 
     /** Assembles the control side around the data plane. Closing {@link #watchers} stops the one thread that this starts. */
@@ -56,11 +63,18 @@ public record Broker(
             LocalGroups localGroups,
             InternalTopicCreator offsetsTopic,
             TransactionOperations transactions,
+            NodeQueues queues,
             TaskWatch tasks) {
-        var admin =
-                AdminOperations.create(context, access, data.queries(), new RecordDeletions(data), offsetsTopic::ready);
         var groups = new GroupOperations(
                 localGroups, offsetsTopic, context.peers(), partitions, data.queries(), context.calls());
+        var admin = AdminOperations.create(
+                context,
+                access,
+                data.queries(),
+                new RecordDeletions(data),
+                offsetsTopic::ready,
+                groups::requireNoConsumerGroup);
+        var queueAdmin = new QueueAdmin(context, queues.states(), queues.cores(), admin, groups, data);
         var watchers = new MetadataWatchers(context.image(), admin.metadata(), tasks);
         return new Broker(
                 context.node(),
@@ -69,7 +83,7 @@ public record Broker(
                 data,
                 admin,
                 watchers,
-                new Coordinators(groups, transactions),
+                new Coordinators(groups, transactions, new QueueOperations(queues, queueAdmin)),
                 new Diagnostics(context, groups, transactions, data.queries()));
     }
 
@@ -77,5 +91,6 @@ public record Broker(
     public void imageChanged() {
         watchers.imageChanged();
         diagnostics.imageChanged();
+        queues().imageChanged();
     }
 }

@@ -56,6 +56,24 @@ public final class PartitionLookup {
         return image.get().topic(name).orElseThrow(() -> new BrokerException(unknownTopic(name)));
     }
 
+    /** @throws BrokerException if there is no such topic */
+    public TopicImage topic(UUID id) {
+        return image.get().topic(id).orElseThrow(() -> new BrokerException(unknownTopic(id)));
+    }
+
+    /**
+     * Returns the leader epoch of a partition that the metadata assigns to this node. Its replica may still be starting.
+     *
+     * @throws BrokerException if the partition does not exist, or has another leader or none
+     */
+    public int leaderEpochHere(TopicImage topic, int partition) {
+        PartitionImage known = known(topic, partition);
+        if (known.leader() != self) {
+            throw elsewhere(topic, partition, known);
+        }
+        return known.leaderEpoch();
+    }
+
     @Nullable
     Partition find(UUID topicId, int partition) {
         return replicas.find(topicId, partition);
@@ -74,20 +92,27 @@ public final class PartitionLookup {
         if (found != null) {
             return found;
         }
-        PartitionImage known = topic.partition(partition)
+        throw elsewhere(topic, partition, known(topic, partition));
+    }
+
+    private static PartitionImage known(TopicImage topic, int partition) {
+        return topic.partition(partition)
                 .orElseThrow(() -> new BrokerException(error(
                         ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
                         "topic %s has partitions 0 to %d, not %d"
                                 .formatted(topic.name(), topic.partitions().size() - 1, partition),
                         "",
                         Map.of("topic", topic.name(), "partition", Integer.toString(partition)))));
+    }
+
+    private BrokerException elsewhere(TopicImage topic, int partition, PartitionImage known) {
         Error elsewhere = ErrorReasons.error(
                 known.hasLeader()
                         ? ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER
                         : ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE,
                 "partition %s-%d: the leader is node %d in epoch %d (0 means no leader), not this node"
                         .formatted(topic.name(), partition, known.leader(), known.leaderEpoch()));
-        throw new BrokerException(withLeader(elsewhere, topic.id(), partition));
+        return new BrokerException(withLeader(elsewhere, topic.id(), partition));
     }
 
     /** Returns the partition's leader if that is another node, and else {@link Scatter#LOCAL}. */

@@ -48,7 +48,7 @@ public record VisibleBatches(ByteBuf batches, long nextOffset) {
     }
 
     /** Maps each producer's first offsets to the offsets of their markers. */
-    static Map<Long, NavigableMap<Long, Long>> byProducer(List<AbortedRange> ranges) {
+    public static Map<Long, NavigableMap<Long, Long>> byProducer(List<AbortedRange> ranges) {
         Map<Long, NavigableMap<Long, Long>> found = new HashMap<>();
         for (AbortedRange range : ranges) {
             found.computeIfAbsent(range.producerId(), id -> new TreeMap<>())
@@ -57,7 +57,8 @@ public record VisibleBatches(ByteBuf batches, long nextOffset) {
         return found;
     }
 
-    static boolean isAborted(Map<Long, NavigableMap<Long, Long>> aborted, ByteBuffer bytes, int at) {
+    /** Whether a batch belongs to one of the ranges that {@link #byProducer} has mapped. Only its header is read. */
+    public static boolean isAborted(Map<Long, NavigableMap<Long, Long>> aborted, ByteBuffer bytes, int at) {
         NavigableMap<Long, Long> ranges =
                 BatchHeader.isTransactional(bytes, at) ? aborted.get(BatchHeader.producerId(bytes, at)) : null;
         if (ranges == null) {

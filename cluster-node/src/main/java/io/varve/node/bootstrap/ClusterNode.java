@@ -91,8 +91,9 @@ public final class ClusterNode implements AutoCloseable {
         var push = new PushStep(base);
         this.groups = new GroupsStep(base);
         var transactions = new TransactionsStep(base, groups, metrics, health);
-        this.partitions =
-                new PartitionsStep(base, push, groups, transactions, changes, () -> stopWanted, this::metadataLost);
+        var queues = new QueuesStep(base, metrics);
+        this.partitions = new PartitionsStep(
+                base, push, groups, transactions, queues, changes, () -> stopWanted, this::metadataLost);
         var upkeep = new UpkeepStep(config, data, partitions, disk, health, tasks);
         var scrub = new ScrubStep(config.storage().scrub(), data, metrics, tasks);
         var services = new ServicesStep(base, partitions, groups, changes, disk, health, metrics, loaded.settings());
@@ -113,6 +114,7 @@ public final class ClusterNode implements AutoCloseable {
                         push,
                         groups,
                         transactions,
+                        queues,
                         partitions,
                         upkeep,
                         scrub,

@@ -42,6 +42,7 @@ final class PartitionsStep implements NodeStep {
     private final PushStep push;
     private final GroupsStep groups;
     private final TransactionsStep transactions;
+    private final QueuesStep queues;
     private final ChangeBell changes;
     private final BooleanSupplier stopWanted;
     private final Consumer<Throwable> onFatal;
@@ -75,6 +76,7 @@ final class PartitionsStep implements NodeStep {
             PushStep push,
             GroupsStep groups,
             TransactionsStep transactions,
+            QueuesStep queues,
             ChangeBell changes,
             BooleanSupplier stopWanted,
             Consumer<Throwable> onFatal) {
@@ -82,6 +84,7 @@ final class PartitionsStep implements NodeStep {
         this.push = push;
         this.groups = groups;
         this.transactions = transactions;
+        this.queues = queues;
         this.changes = changes;
         this.stopWanted = stopWanted;
         this.onFatal = onFatal;
@@ -99,7 +102,7 @@ final class PartitionsStep implements NodeStep {
                 () -> base.broker().broker(), base.controller().controller()::report);
         Resignations resignations = new Resignations(base.threads().timer(), new ToController(), damaged::found);
         List<InternalTopic> coordinators =
-                List.of(groups.led(), transactions.transactions().local().topic());
+                List.of(groups.led(), transactions.transactions().local().topic(), queues.topic());
         PartitionRuntime runtime = new PartitionRuntime(
                 base.threads().loops(),
                 base.threads().coldReads(),
@@ -126,6 +129,7 @@ final class PartitionsStep implements NodeStep {
             base.threads().loops().isolated(isolated);
             groups.coordinator().runtime().onIsolated(isolated);
             transactions.transactions().coordinator().runtime().onIsolated(isolated);
+            queues.onIsolated(isolated);
         });
         var reports = new ReplicaReports(
                 base.data().directory(),
@@ -144,6 +148,10 @@ final class PartitionsStep implements NodeStep {
 
     TransactionsStep transactions() {
         return transactions;
+    }
+
+    QueuesStep queues() {
+        return queues;
     }
 
     NodePartitions partitions() {

@@ -92,8 +92,10 @@ final class ServicesStep implements NodeStep {
                 localGroups,
                 offsetsTopic,
                 transactions.operations(offsetsTopic),
+                partitions.queues().connect(data, lookup, peers),
                 base.threads().tasks());
         changes.listen(broker::imageChanged);
+        partitions.queues().serve(broker);
         set = new PublicServices(broker, base.threads().network().workers(), calls);
         groups.startSampling(localGroups, data.queries());
         InspectionServices.of(local, access.control().denials(), calls)
@@ -121,6 +123,7 @@ final class ServicesStep implements NodeStep {
     }
 
     void endStreams() {
+        partitions.queues().closeCores();
         if (set != null) {
             set.endStreams();
         }

@@ -2,11 +2,13 @@
 package io.varve.node.config;
 
 /**
- * Bounds on direct memory, for the whole node. <i>Immutable.</i>
+ * Bounds on memory, for the whole node; on direct memory unless a parameter says otherwise. <i>Immutable.</i>
  *
  * @param chunkBudgetBytes batches received and not yet acknowledged
  * @param readBudgetBytes batches read and not yet taken by a socket
  * @param tailCacheBytes the newest batches of all partitions, kept for readers at the tail
  * @param maxBatchBytes the largest batch that any topic may allow
+ * @param queuePendingBytes the heap for the unfinished records of queues
  */
-public record MemoryConfig(long chunkBudgetBytes, long readBudgetBytes, long tailCacheBytes, int maxBatchBytes) {}
+public record MemoryConfig(
+        long chunkBudgetBytes, long readBudgetBytes, long tailCacheBytes, int maxBatchBytes, long queuePendingBytes) {}

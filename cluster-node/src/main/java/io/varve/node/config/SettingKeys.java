@@ -377,6 +377,16 @@ final class SettingKeys {
             "The longest transaction timeout that a producer may ask for. An abandoned transaction blocks"
                     + " read_committed consumers of its partitions until its timeout. Use the same value on all nodes.");
 
+    static final SettingKey<Long> QUEUE_PENDING = bytes(
+                    "queue.pending.bytes",
+                    Math.min(64 * MIB, Runtime.getRuntime().maxMemory() / 8),
+                    MIB,
+                    64 * GIB,
+                    "The heap for the unfinished records of all queues, in the partitions that this node leads. A"
+                            + " record that is delayed or waits for its key takes about 150 bytes. When it is used up,"
+                            + " queues with many such records stop reading. Raise it together with the heap.")
+            .withDefaultNote("64 MiB, or an eighth of the heap if that is less");
+
     static final List<SettingKey<?>> ALL = List.of(
             NODE_ID,
             RACK,
@@ -421,7 +431,8 @@ final class SettingKeys {
             GROUP_MEMBERS,
             OFFSETS_RETENTION,
             OFFSETS_CHECK,
-            TRANSACTION_MAX_TIMEOUT);
+            TRANSACTION_MAX_TIMEOUT,
+            QUEUE_PENDING);
 
     private SettingKeys() {}
 

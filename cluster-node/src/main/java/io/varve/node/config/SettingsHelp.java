@@ -110,6 +110,7 @@ public final class SettingsHelp {
                             of(SettingKeys.OFFSETS_RETENTION),
                             of(SettingKeys.OFFSETS_CHECK))),
             new Section("Transactions", List.of(of(SettingKeys.TRANSACTION_MAX_TIMEOUT))),
+            new Section("Queues", List.of(of(SettingKeys.QUEUE_PENDING))),
             new Section(
                     "Memory",
                     List.of(of(SettingKeys.CHUNK_BUDGET), of(SettingKeys.READ_BUDGET), of(SettingKeys.TAIL_CACHE))),

@@ -15,6 +15,8 @@ import io.varve.proto.internal.v1.CertificateServiceGrpc;
 import io.varve.proto.internal.v1.ForwardServiceGrpc;
 import io.varve.proto.internal.v1.GroupForwardServiceGrpc;
 import io.varve.proto.internal.v1.InspectionServiceGrpc;
+import io.varve.proto.internal.v1.QueueForwardServiceGrpc;
+import io.varve.proto.internal.v1.QueueStateServiceGrpc;
 import io.varve.proto.internal.v1.RefusalServiceGrpc;
 import io.varve.proto.internal.v1.ReplicaServiceGrpc;
 import io.varve.proto.internal.v1.SettingsServiceGrpc;
@@ -42,6 +44,8 @@ public final class GrpcPeerCalls implements PeerCalls {
                     RefusalServiceGrpc.getServiceDescriptor(),
                     CertificateServiceGrpc.getServiceDescriptor(),
                     TransactionPeerServiceGrpc.getServiceDescriptor(),
+                    QueueStateServiceGrpc.getServiceDescriptor(),
+                    QueueForwardServiceGrpc.getServiceDescriptor(),
                     ForwardGrpcService.CONDITIONAL_APPENDS,
                     VoteServiceGrpc.getServiceDescriptor())
             .flatMap(service -> service.getMethods().stream())

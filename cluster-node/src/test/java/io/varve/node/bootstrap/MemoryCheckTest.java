@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class MemoryCheckTest {
     @Test
     void shouldWarnOfBudgetsThatExceedTheDirectMemory() {
-        MemoryConfig defaults = new MemoryConfig(64 << 20, 64 << 20, 64 << 20, 8 << 20);
+        MemoryConfig defaults = new MemoryConfig(64 << 20, 64 << 20, 64 << 20, 8 << 20, 64 << 20);
 
         assertThat(MemoryCheck.complaint(defaults, 256 << 20)).isEmpty();
         assertThat(MemoryCheck.complaint(defaults, 128 << 20).orElseThrow()).contains("192 MiB", "128 MiB");

@@ -109,9 +109,12 @@ public final class WorkerSession {
         return List.copyOf(attachments.keySet());
     }
 
-    /** @param lockMillis for all later grants; 0 for the queue's lock duration */
+    /**
+     * @param records a negative number withdraws credit, which may then fall below 0
+     * @param lockMillis for all later grants; 0 for the queue's lock duration
+     */
     public void addCredit(int records, int lockMillis) {
-        credit = Math.min(Integer.MAX_VALUE, credit + records);
+        credit = Math.max(Integer.MIN_VALUE, Math.min(Integer.MAX_VALUE, credit + records));
         this.lockMillis = lockMillis;
         resume();
     }
@@ -277,7 +280,8 @@ public final class WorkerSession {
         if (fetch != null) {
             demand = fetch.demand(partition, room);
         } else if (room > 0) {
-            demand = new Demand((int) credit, Math.min(room, GRANT_BYTES), false, true, lockMillis);
+            int records = (int) Math.min(credit, Integer.MAX_VALUE);
+            demand = new Demand(records, Math.min(room, GRANT_BYTES), false, true, lockMillis);
         }
         wasRefused |= demand.records() == 0;
         return demand;

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.queue;
+
+import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.queue.admin.OpenCores;
+import io.varve.broker.queue.dead.DeadLetterWriter;
+import io.varve.broker.queue.state.QueueStateRouter;
+import io.varve.broker.security.ClientText;
+import io.varve.coordinator.core.CoordinatorException;
+import io.varve.loop.BoundedPool;
+import io.varve.loop.Loop;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.queue.QueueCoordinator;
+import io.varve.queue.core.PendingBudget;
+import io.varve.queue.core.QueueObserver;
+import io.varve.queue.core.QueuePartition;
+import io.varve.queue.core.QueuePort;
+import io.varve.queue.leader.LeaderCores;
+import io.varve.queue.leader.LeaderHost;
+import io.varve.queue.leader.OpenCore;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The queues of the partitions that one node leads, connected to its logs and to the coordinators of their state. <i>Thread-safe.</i> */
+public final class NodeQueues implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeQueues.class);
+    private static final int NAME_CHARS_MAX = 255;
+
+    /** A scan can hold 64 MiB of decompressed records, so there is one thread for each 512 MiB of heap. */
+    private static final long HEAP_PER_SCAN_THREAD = 512L << 20;
+
+    private static final int SCANS_QUEUED_MAX = 10_000;
+
+    /**
+     * What workers can make one node hold. <i>Immutable.</i>
+     *
+     * @param pendingBytes the heap for the unfinished records of all cores (Q9)
+     * @param acks acknowledgements that are not answered yet; one session may have a quarter of them
+     */
+    public record Limits(long pendingBytes, int sessions, int acks, LeaderCores.Limits cores) {
+        public static Limits of(long pendingBytes) {
+            return new Limits(pendingBytes, 50_000, 400_000, LeaderCores.Limits.DEFAULT);
+        }
+    }
+
+    final Loop loop;
+    final QueueStateRouter states;
+    final DataPlane data;
+    final PartitionLookup lookup;
+    final PeerCalls peers;
+    final Supplier<MetadataImage> image;
+    final Limits limits;
+    final DeadLetterWriter deadLetters;
+    final ExecutorService scans = BoundedPool.of("queue-scan", scanThreads(), SCANS_QUEUED_MAX);
+    final LeaderCores cores;
+    final Set<QueueSession> sessions = ConcurrentHashMap.newKeySet();
+    final AtomicInteger unansweredAcks = new AtomicInteger();
+    final AtomicLong slicersBytes = new AtomicLong();
+    private final Function<QueuePartition, QueueObserver> observers;
+    private final AtomicBoolean isRecheckPosted = new AtomicBoolean();
+    private MetadataImage checked; // confined to the loop
+    private volatile boolean isIsolated; // volatile: set by the node's session, read by the loop and by listeners
+
+    /**
+     * @param coordinator provides the queue loop; close it after this
+     * @param observers returns the observer of a new core
+     */
+    public NodeQueues(
+            QueueCoordinator coordinator,
+            QueueStateRouter states,
+            DataPlane data,
+            PartitionLookup lookup,
+            PeerCalls peers,
+            Supplier<MetadataImage> image,
+            Limits limits,
+            Function<QueuePartition, QueueObserver> observers) {
+        this.loop = coordinator.loop();
+        this.states = states;
+        this.data = data;
+        this.lookup = lookup;
+        this.peers = peers;
+        this.image = image;
+        this.limits = limits;
+        this.observers = observers;
+        this.checked = image.get();
+        this.deadLetters = new DeadLetterWriter(data, peers, image);
+        this.cores = new LeaderCores(loop, new Host(), new PendingBudget(limits.pendingBytes()), limits.cores());
+        coordinator.onEndOfTurn(cores::endOfTurn);
+    }
+
+    private static int scanThreads() {
+        Runtime runtime = Runtime.getRuntime();
+        return (int) Math.max(1, Math.min(runtime.availableProcessors(), runtime.maxMemory() / HEAP_PER_SCAN_THREAD));
+    }
+
+    public OpenCores cores() {
+        return new LocalCores(loop, cores);
+    }
+
+    public QueueStateRouter states() {
+        return states;
+    }
+
+    /** The node calls this for every new image. It never blocks. */
+    public void imageChanged() {
+        states.imageChanged();
+        recheck();
+    }
+
+    /** A node without contact with the controller may have been replaced as a leader, so it closes its cores (Q8). */
+    public void onIsolated(boolean isolated) {
+        isIsolated = isolated;
+        recheck();
+    }
+
+    private void recheck() {
+        if (isRecheckPosted.compareAndSet(false, true)) {
+            loop.post(() -> {
+                isRecheckPosted.set(false);
+                MetadataImage before = checked;
+                checked = image.get();
+                cores.recheck();
+                if (before.security() != checked.security()) {
+                    sessions.forEach(QueueSession::recheckAccess); // Q22
+                }
+            });
+        }
+    }
+
+    /** @throws BrokerException if the topic was deleted */
+    TopicImage topic(QueuePartition partition) {
+        return lookup.topic(partition.topicId());
+    }
+
+    /**
+     * Returns the leader epoch of a partition that this node may serve.
+     *
+     * @throws BrokerException otherwise, with the leader in the error's metadata if it is another node
+     */
+    int leaderEpoch(TopicImage topic, int partition) {
+        int epoch = lookup.leaderEpochHere(topic, partition);
+        if (isIsolated) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
+                    "partition " + topic.name() + "-" + partition + ": node " + peers.self()
+                            + " has no contact with the controller, so another node may be the leader by now",
+                    "refresh the metadata from another node");
+        }
+        return epoch;
+    }
+
+    /** Closes all cores, so that the connections that end afterwards count no failures (Q8). Idempotent. */
+    @Override
+    public void close() {
+        loop.post(() -> {
+            cores.closeAll(ErrorReasons.error(
+                    ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER, "node " + peers.self() + " is shutting down"));
+            scans.shutdown();
+        });
+    }
+
+    private final class Host implements LeaderHost {
+        @Override
+        public Leadership leadership(QueuePartition partition) {
+            try {
+                TopicImage topic = topic(partition);
+                return new Leadership(
+                        "queue " + ClientText.escaped(partition.queue(), NAME_CHARS_MAX) + ", " + topic.name() + "-"
+                                + partition.partition(),
+                        leaderEpoch(topic, partition.partition()),
+                        QueueConfigs.settings(image.get().groupConfig(partition.queue()), topic));
+            } catch (BrokerException refusal) {
+                throw new CoordinatorException(refusal.error());
+            }
+        }
+
+        @Override
+        public QueuePort port(OpenCore core) {
+            return new CorePort(NodeQueues.this, core);
+        }
+
+        @Override
+        public QueueObserver observer(OpenCore core) {
+            return observers.apply(core.partition());
+        }
+
+        @Override
+        public void failed(String doing, Throwable cause) {
+            LOG.error("{} failed, so its state in memory was dropped and will be loaded again", doing, cause);
+        }
+    }
+}

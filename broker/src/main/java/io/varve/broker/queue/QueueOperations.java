@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.queue;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.queue.admin.QueueAdmin;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.image.GroupConfigCatalog;
+import io.varve.metadata.machine.FeatureLevels;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Outcome;
+import io.varve.proto.v1.Resource;
+
+/** The entry point for queues, for both listeners. <i>Thread-safe</i>; no method blocks. */
+public final class QueueOperations {
+    private final NodeQueues node;
+    private final QueueAdmin admin;
+
+    public QueueOperations(NodeQueues node, QueueAdmin admin) {
+        this.node = node;
+        this.admin = admin;
+    }
+
+    public QueueAdmin admin() {
+        return admin;
+    }
+
+    /**
+     * Checks that the caller may work on the queue (Q22), that the cluster has queues (Q23), and that the name is valid.
+     *
+     * @throws BrokerException otherwise
+     */
+    public void authorize(Caller caller, String queue) {
+        caller.require(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, queue);
+        FeatureLevels.queueRefusal(node.image.get()).ifPresent(refusal -> {
+            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
+        });
+        if (queue.isEmpty() || queue.length() > GroupConfigCatalog.MAX_GROUP_ID_LENGTH) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_INVALID_GROUP_ID,
+                    "the name of a queue must have 1 to " + GroupConfigCatalog.MAX_GROUP_ID_LENGTH
+                            + " characters, but this one has " + queue.length(),
+                    "choose another name");
+        }
+    }
+
+    /**
+     * Opens the session of one worker, which the caller must close.
+     *
+     * @throws BrokerException as {@link #authorize} does, or if the node has too many sessions
+     */
+    public QueueSession session(Caller caller, String queue, QueueSession.Listener listener) {
+        authorize(caller, queue);
+        synchronized (node.sessions) {
+            if (node.sessions.size() >= node.limits.sessions()) {
+                throw new BrokerException(
+                        ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
+                        "this node has " + node.sessions.size() + " sessions of queue workers, and the limit is "
+                                + node.limits.sessions(),
+                        "stop unused workers, or add nodes");
+            }
+            QueueSession session = new QueueSession(node, caller, queue, listener);
+            node.sessions.add(session);
+            return session;
+        }
+    }
+
+    /** Returns the queue's lock duration. */
+    public int lockMillis(String queue) {
+        return node.image.get().groupConfig(queue).lockMillis();
+    }
+
+    /** Returns the calls to other nodes, for operations that any node accepts and the leaders run. */
+    public PeerCalls peers() {
+        return node.peers;
+    }
+
+    /** The broker calls this for every new image. It never blocks. */
+    public void imageChanged() {
+        node.imageChanged();
+    }
+}
