@@ -53,8 +53,11 @@ public final class NodeClock {
         wallOffsetMillis += millis;
     }
 
-    /** How much virtual time passes while this machine's monotonic clock advances that far. */
+    /**
+     * How much virtual time passes while this machine's monotonic clock advances that far. It is never 0 for a delay above 0, or a timer that
+     * waits for its last nanosecond would repeat forever.
+     */
     public long virtualNanos(long clockNanos) {
-        return clockNanos * TRUE_RATE / ratePerMille;
+        return Math.max(Math.min(clockNanos, 1), clockNanos * TRUE_RATE / ratePerMille);
     }
 }
