@@ -57,9 +57,10 @@ final class DeadLetters {
         }
     }
 
-    /** Whether an offset is part of the batch that is being copied. */
-    boolean isCopying(long offset) {
-        return batch != null && batch.getOffsetsList().contains(offset);
+    /** Whether a record is dead, or is part of the batch that the stored head may still have. */
+    boolean isUnfinished(long offset) {
+        return table.hasAny(table.dead, offset, offset)
+                || (batch != null && batch.getOffsetsList().contains(offset));
     }
 
     long discarded() {

@@ -8,7 +8,6 @@ import io.varve.proto.coordinator.v1.QueueHead;
 import io.varve.proto.coordinator.v1.QueuePage;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.queue.core.QueueObserver.Outcome;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -54,6 +53,8 @@ public final class QueueCore {
     private final Dispatcher dispatcher;
     private final Acknowledgements acknowledgements;
     private final DeadLetters deadLetters;
+    private final Retention retention;
+    private final Redrives redrives;
     private final Confirmations confirmations;
     private Phase phase = Phase.UNOPENED;
     private QueueHead opened = QueueHead.getDefaultInstance();
@@ -61,8 +62,6 @@ public final class QueueCore {
     private long openMillis = Long.MIN_VALUE;
     private long tickMillis = Long.MIN_VALUE;
     private long idleSinceMillis = CoreContext.NEVER;
-    private long logStartOffset;
-    private long expired;
 
     /** @param name names the queue and the partition in messages */
     public QueueCore(
@@ -77,6 +76,8 @@ public final class QueueCore {
         dispatcher = new Dispatcher(context, table, writer, transitions, cache);
         acknowledgements = new Acknowledgements(context, table, transitions, dispatcher);
         deadLetters = new DeadLetters(context, table, writer, transitions);
+        retention = new Retention(context, table, writer, transitions, head);
+        redrives = new Redrives(context, table, writer, head, retention, deadLetters);
         confirmations = new Confirmations(context, writer);
     }
 
@@ -101,7 +102,7 @@ public final class QueueCore {
             head.open();
         } else if (phase == Phase.OPEN) {
             if (isTick) {
-                expire(context.port.logStartOffset());
+                retention.refresh();
             }
             work();
         }
@@ -186,7 +187,7 @@ public final class QueueCore {
             @Override
             public long apply() {
                 errors = acknowledgements.apply(
-                        request, new Acknowledgements.Bounds(opened, logStartOffset, head.endOffset()));
+                        request, new Acknowledgements.Bounds(opened, retention.logStartOffset(), head.endOffset()));
                 boolean needsWrite = errors.size() < request.acks().size()
                         && request.acks().stream().anyMatch(acknowledgements::needsWrite);
                 return needsWrite ? writer.request(request.isUrgent()) : 0; // Q5
@@ -208,49 +209,7 @@ public final class QueueCore {
 
     /** Makes done records available again, without failures (Q13). The reply has the offsets that are below the log start offset. */
     public void redrive(List<Long> offsets, Reply<List<Long>> reply) {
-        submit(new Confirmations.Call() {
-            private boolean isCopying;
-            private List<Long> gone = List.of();
-
-            @Override
-            public long apply() {
-                isCopying = offsets.stream()
-                        .anyMatch(offset -> deadLetters.isCopying(offset) || table.hasAny(table.dead, offset, offset));
-                if (isCopying) {
-                    return 0;
-                }
-                expire(context.port.logStartOffset());
-                gone = offsets.stream().filter(offset -> offset < logStartOffset).toList();
-                offsets.forEach(QueueCore.this::redrive);
-                return writer.request(true);
-            }
-
-            @Override
-            public void confirm() {
-                if (isCopying) {
-                    fail(ErrorReasons.error(
-                            ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
-                            context.name + ": a record cannot be redriven until its dead letter is complete"));
-                } else {
-                    reply.answered(gone);
-                }
-            }
-
-            @Override
-            public void fail(Error failure) {
-                reply.failed(failure);
-            }
-        });
-    }
-
-    private void redrive(long offset) {
-        if (offset >= logStartOffset && offset < head.endOffset() && !table.hasAny(table.all, offset, offset)) {
-            Run run = new Run(offset, offset);
-            run.order = context.settings.mode().isOrdered() ? Run.Order.UNSCANNED : Run.Order.FREE;
-            table.add(run);
-            writer.changed(offset, offset);
-            context.observer.outcome(offset, offset, Outcome.REDRIVEN);
-        }
+        submit(redrives.call(offsets, reply));
     }
 
     private void submit(Confirmations.Call call) {
@@ -302,7 +261,7 @@ public final class QueueCore {
                         table.records(Run.State.AVAILABLE) - ready,
                         table.records(Run.State.DEAD)),
                 new QueueStatus.Totals(
-                        deadLetters.discarded(), expired, dispatcher.deliveries(), transitions.expiredLocks()),
+                        deadLetters.discarded(), retention.expired(), dispatcher.deliveries(), transitions.expiredLocks()),
                 table.acquired.stream().limit(LISTED_LOCKS).map(this::describeLock).toList(),
                 stall(),
                 latestError() == null ? deadLetters.error() : latestError());
@@ -337,7 +296,7 @@ public final class QueueCore {
         phase = Phase.CHECKING;
         error = null;
         opened = stored;
-        expired = stored.getExpired();
+        retention.load(stored);
         head.seek(stored.getEndOffset(), stored.getLastReadEpoch());
         writer.setStoredEndOffset(stored.getEndOffset());
         deadLetters.load(stored);
@@ -365,7 +324,7 @@ public final class QueueCore {
         QueueHead.Builder stored = opened.toBuilder()
                 .setEndOffset(endOffset)
                 .setLastReadEpoch(head.epochBefore(endOffset))
-                .setExpired(expired);
+                .setExpired(retention.expired());
         deadLetters.addTo(stored, lastChange);
         return stored;
     }
@@ -393,7 +352,7 @@ public final class QueueCore {
             return;
         }
         head.admit(result.batches());
-        expire(result.logStartOffset());
+        retention.advanceTo(result.logStartOffset());
         if (phase == Phase.CHECKING) {
             phase = Phase.OPEN;
             error = null;
@@ -429,7 +388,7 @@ public final class QueueCore {
 
     public void onHeadBelowStart(int reader) {
         if (head.isCurrent(reader)) {
-            expire(context.port.logStartOffset());
+            retention.refresh();
             if (head.isCurrent(reader)) {
                 head.closeAndRetryLater();
             }
@@ -448,29 +407,8 @@ public final class QueueCore {
             result.batches().forEach(QueueBatch::release);
             return;
         }
-        expire(result.logStartOffset());
+        retention.advanceTo(result.logStartOffset());
         retries.onRead(result.batches());
-    }
-
-    /** Makes the unfinished records below the log start offset done (Q16). Dead records still get their dead letters. */
-    private void expire(long startOffset) {
-        if (startOffset <= logStartOffset) {
-            return;
-        }
-        for (Run run : table.cut(logStartOffset, startOffset - 1)) {
-            if (run.state != Run.State.DEAD) {
-                expired += run.count();
-                transitions.finish(run, Outcome.EXPIRED);
-            }
-        }
-        retries.withoutKeys(logStartOffset, startOffset - 1);
-        logStartOffset = startOffset;
-        if (startOffset > head.endOffset()) {
-            expired += startOffset - head.endOffset();
-            context.observer.outcome(head.endOffset(), startOffset - 1, Outcome.EXPIRED);
-            head.seek(startOffset, 0);
-            writer.request(false);
-        }
     }
 
     // ---- events of the dead-letter topic

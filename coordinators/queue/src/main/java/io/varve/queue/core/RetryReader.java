@@ -54,7 +54,7 @@ final class RetryReader {
     void onRead(List<? extends QueueBatch> batches) {
         long start = readOffset;
         readOffset = NONE;
-        long position = start;
+        long position = batches.isEmpty() ? start : Math.min(start, batches.get(0).baseOffset());
         for (QueueBatch batch : batches) {
             if (batch.contents() instanceof BatchContents.Scanned scanned) {
                 position = match(batch, scanned, position);
@@ -70,21 +70,10 @@ final class RetryReader {
             position = Math.max(position, batch.lastOffset() + 1);
             cache.offer(batch);
         }
-        if (position == start) {
+        if (position <= start) {
             retryMillis = context.steadyMillis + CoreContext.RETRY_MILLIS;
         }
-        withoutKeys(start, position - 1);
-    }
-
-    /** Ends the scan of a range whose remaining records are gone or unreadable, and therefore hold back no others. */
-    void withoutKeys(long first, long last) {
-        if (first <= last && table.hasAny(table.unscanned, first, last)) {
-            for (Run run : table.cut(first, last)) {
-                if (run.order == Run.Order.UNSCANNED) {
-                    table.setKey(run, 0);
-                }
-            }
-        }
+        table.endScan(start, position - 1);
     }
 
     /** Compares the runs with the records of a batch from a position on, and returns the offset after its last record. */

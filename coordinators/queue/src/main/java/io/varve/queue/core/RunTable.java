@@ -175,6 +175,17 @@ final class RunTable {
         index(run, 1);
     }
 
+    /** Ends the scan of a range whose unscanned records are gone or unreadable, and therefore hold back no others. */
+    void endScan(long first, long last) {
+        if (hasAny(unscanned, first, last)) {
+            for (Run run : cut(first, last)) {
+                if (run.order == Run.Order.UNSCANNED) {
+                    setKey(run, 0);
+                }
+            }
+        }
+    }
+
     private void chain(Run run, long keyHash) {
         run.keyHash = keyHash;
         Run previous = keyHash == 0 ? null : lastOfKey.put(keyHash, run);
