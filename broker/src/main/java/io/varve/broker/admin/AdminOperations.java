@@ -31,22 +31,6 @@ public record AdminOperations(
         return configs.groups();
     }
 
-    /** For a node without a group coordinator. */
-    public static AdminOperations create(
-            AdminContext context,
-            AccessControl access,
-            PartitionQueries partitions,
-            RecordDeletions deletions,
-            Supplier<CompletableFuture<Void>> createOffsetsTopic) {
-        return create(
-                context,
-                access,
-                partitions,
-                deletions,
-                createOffsetsTopic,
-                group -> CompletableFuture.completedFuture(null));
-    }
-
     /**
      * @param createOffsetsTopic creates the topic of the group coordinator if it is missing
      * @param requireNoConsumerGroup fails if a consumer group has the name

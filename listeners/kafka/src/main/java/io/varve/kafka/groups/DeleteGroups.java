@@ -4,7 +4,9 @@ package io.varve.kafka.groups;
 import io.varve.broker.Broker;
 import io.varve.group.machine.KafkaOffsets;
 import io.varve.kafka.wire.Call;
+import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
+import io.varve.proto.v1.DeleteQueuesRequest;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
@@ -36,9 +38,12 @@ public record DeleteGroups(Broker broker) implements Handler<DeleteGroupsRequest
     }
 
     private CompletableFuture<DeletableGroupResult> deleteQueue(Call call, String queue) {
-        return broker.groups()
-                .deleteShareGroup(queue)
-                .thenCompose(done -> broker.admin().groupConfigs().delete(call.caller(), queue))
-                .thenApply(done -> new DeletableGroupResult().setGroupId(queue));
+        var request = DeleteQueuesRequest.newBuilder().addQueues(queue).build();
+        return broker.queues()
+                .admin()
+                .deleteQueues(call.caller(), request)
+                .thenApply(response -> new DeletableGroupResult()
+                        .setGroupId(queue)
+                        .setErrorCode(Codes.code(response.getResults(0).getError())));
     }
 }
