@@ -84,7 +84,7 @@ public record Broker(
                 admin,
                 watchers,
                 new Coordinators(groups, transactions, new QueueOperations(queues, queueAdmin)),
-                new Diagnostics(context, groups, transactions, data.queries()));
+                new Diagnostics(context, groups, transactions, queueAdmin, data.queries()));
     }
 
     /** The node calls this for every new image, on any thread. It never blocks. */

@@ -8,32 +8,39 @@ import io.varve.broker.admin.PartitionDescriptions;
 import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.group.GroupOperations;
+import io.varve.broker.queue.admin.QueueAdmin;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.TransactionOperations;
+import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterRequest;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.DescribeGroupsRequest;
+import io.varve.proto.v1.DescribeGroupsResponse;
+import io.varve.proto.v1.DescribeQueuesRequest;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ExplainRequest;
 import io.varve.proto.v1.ExplainResponse;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.QueueDescription;
 import io.varve.proto.v1.Resource;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Checks the cluster's health, and explains the state of a node, topic or group. A method throws a {@link BrokerException} if it refuses
+ * Checks the cluster's health, and explains the state of a node, topic, group or queue. A method throws a {@link BrokerException} if it refuses
  * before it starts; after that, its future fails with one. Call the methods on a call thread. <i>Thread-safe.</i>
  */
 public final class Diagnostics {
 
     private final AdminContext context;
     private final GroupOperations groups;
+    private final QueueAdmin queues;
     private final FencedNodeTracker fenced;
     private final CallerNotices callerNotices;
     private final TransactionExplanations openTransactions;
@@ -42,11 +49,13 @@ public final class Diagnostics {
             AdminContext context,
             GroupOperations groups,
             TransactionOperations transactions,
+            QueueAdmin queues,
             PartitionQueries offsets) {
         this.openTransactions =
                 new TransactionExplanations(transactions, offsets, System::currentTimeMillis, Duration.ofSeconds(1));
         this.context = context;
         this.groups = groups;
+        this.queues = queues;
         this.callerNotices = new CallerNotices(context.image(), groups::offsetsBeyondEnd);
         this.fenced = new FencedNodeTracker(context.image(), System::nanoTime);
         fenced.imageChanged();
@@ -92,7 +101,7 @@ public final class Diagnostics {
                             Diagnostics::withTransactions);
         }
         if (!request.getGroup().isEmpty()) {
-            return explainGroup(caller, request.getGroup());
+            return explainGroupOrQueue(caller, request.getGroup());
         }
         return ClusterSnapshot.take(context)
                 .thenCombine(
@@ -110,10 +119,49 @@ public final class Diagnostics {
         return response.build();
     }
 
-    /** A missing coordinator is the explanation, not a failure that the client should retry until its timeout. */
-    private CompletableFuture<ExplainResponse> explainGroup(Caller caller, String name) {
+    /** Groups and queues share their names. A queue without configs is recognized only when there is no such consumer group. */
+    private CompletableFuture<ExplainResponse> explainGroupOrQueue(Caller caller, String name) {
+        if (context.image().get().hasGroupConfig(name)) {
+            return describeQueue(caller, name).thenCompose(this::explainQueue);
+        }
         var describe = DescribeGroupsRequest.newBuilder().addGroups(name).setIncludeLag(true);
         var described = groups.describeGroups(caller, describe.build());
+        return described.thenCompose(response -> {
+            ErrorReason reason = response.getGroups(0).getError().getReason();
+            boolean mayBeQueue = reason == ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND
+                    || reason == ErrorReason.ERROR_REASON_INCONSISTENT_GROUP_PROTOCOL;
+            if (!mayBeQueue || FeatureLevels.queueRefusal(context.image().get()).isPresent()) {
+                return explainGroup(caller, described);
+            }
+            return describeQueue(caller, name)
+                    .thenCompose(queue -> queue.hasError() && reason == ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND
+                            ? explainGroup(caller, described)
+                            : explainQueue(queue));
+        });
+    }
+
+    private CompletableFuture<QueueDescription> describeQueue(Caller caller, String name) {
+        var describe = DescribeQueuesRequest.newBuilder().addQueues(name);
+        return queues.describeQueues(caller, describe.build()).thenApply(response -> response.getQueues(0));
+    }
+
+    private CompletableFuture<ExplainResponse> explainQueue(QueueDescription queue) {
+        return ClusterSnapshot.takeIfStale(context)
+                .thenApplyAsync(
+                        stale -> withStaleMetadata(
+                                QueueExplanations.of(queue, context.image().get()), stale),
+                        context.calls());
+    }
+
+    private ExplainResponse withStaleMetadata(ExplainResponse own, Optional<ClusterSnapshot> stale) {
+        return stale.map(cluster -> new Explanations(cluster, fenced)
+                        .response(own.getSummary(), own.getProblemsList(), own.getNoticesList()))
+                .orElse(own);
+    }
+
+    /** A missing coordinator is the explanation, not a failure that the client should retry until its timeout. */
+    private CompletableFuture<ExplainResponse> explainGroup(
+            Caller caller, CompletableFuture<DescribeGroupsResponse> described) {
         var transactions = described.thenCompose(
                 response -> openTransactions.of(caller, context.image().get(), response.getGroups(0)));
         return described
@@ -128,9 +176,7 @@ public final class Diagnostics {
                             ExplainResponse own = unavailable
                                     ? GroupExplanations.withoutCoordinator(group)
                                     : GroupExplanations.of(group);
-                            return stale.map(cluster -> new Explanations(cluster, fenced)
-                                            .response(own.getSummary(), own.getProblemsList(), own.getNoticesList()))
-                                    .orElse(own);
+                            return withStaleMetadata(own, stale);
                         },
                         context.calls())
                 .thenCombine(transactions, Diagnostics::withTransactions);

@@ -106,6 +106,13 @@ class CallerNoticesTest {
     }
 
     @Test
+    void shouldReportAQueueStateTopicThatCouldHaveMoreReplicas() {
+        image.topic("__queue_state").partition("__queue_state", 1, List.of(1, 2), List.of(1, 2));
+
+        assertThat(all()).extracting(ClusterProblem::getReason).containsExactly("QUEUE_STATE_TOPIC_FEW_REPLICAS");
+    }
+
+    @Test
     void shouldReportAReassignmentBelowMinIsrWhileItRunsAndAfterwards() {
         image.topic("moving").moving("moving", 1, List.of(1, 2), List.of(3), List.of(1, 2));
         image.topic("settled").partition("settled", 1, List.of(1), List.of(1)).partition("settled", 1, ALL, ALL);

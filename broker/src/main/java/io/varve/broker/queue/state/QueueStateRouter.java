@@ -25,6 +25,7 @@ import io.varve.proto.internal.v1.ReadQueuePagesResponse;
 import io.varve.proto.internal.v1.StoredQueuePartition;
 import io.varve.proto.internal.v1.WriteQueueStatesRequest;
 import io.varve.proto.internal.v1.WriteQueueStatesResponse;
+import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
 import io.varve.queue.core.QueuePartition;
@@ -39,6 +40,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -266,6 +268,25 @@ public final class QueueStateRouter {
         }
         CompletableFuture<R> result = send.apply(node).orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         inFlight.put(result, new Target(shard, node));
-        return Futures.withBrokerErrors(result.whenComplete((response, failure) -> inFlight.remove(result)));
+        return result.handle((response, failure) -> {
+            inFlight.remove(result);
+            if (failure == null) {
+                return response;
+            }
+            throw new BrokerException(
+                    BrokerException.unwrap(failure) instanceof TimeoutException
+                            ? timedOut(shard, node)
+                            : BrokerException.errorOf(failure));
+        });
+    }
+
+    private static Error timedOut(int shard, int node) {
+        return ErrorReasons.error(
+                ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
+                "node " + node + ", which leads " + QueueStates.TOPIC.partitionName(shard) + ", did not answer within "
+                        + TIMEOUT.toSeconds() + " s",
+                "try again; if the error persists, run varve why " + QueueStates.TOPIC.name(),
+                Outcome.OUTCOME_INDETERMINATE,
+                Map.of());
     }
 }

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.queue.admin;
+
+import static io.varve.broker.queue.admin.AdminFixture.QUEUE;
+import static io.varve.broker.queue.admin.AdminFixture.TOPIC;
+import static io.varve.broker.queue.admin.AdminFixture.acknowledge;
+import static io.varve.broker.queue.admin.AdminFixture.creation;
+import static io.varve.broker.queue.admin.AdminFixture.refusal;
+import static io.varve.broker.queue.admin.AdminFixture.root;
+import static io.varve.broker.queue.admin.AdminFixture.take;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.varve.broker.data.ReadSession;
+import io.varve.broker.fixture.TestSecurity;
+import io.varve.broker.queue.QueueSession;
+import io.varve.broker.queue.dead.DeadLetterHeaders;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.v1.AppendRequest;
+import io.varve.proto.v1.NewRecord;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.ReadRequest;
+import io.varve.proto.v1.RecordHeader;
+import io.varve.proto.v1.RedrivePosition;
+import io.varve.proto.v1.RedriveRequest;
+import io.varve.proto.v1.RedriveResponse;
+import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.StoredRecord;
+import io.varve.queue.core.Ack;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Redrives the dead letters that a real core has written for the offsets 0 to 3. */
+class RedriveTest {
+    private static final String DEAD = "dlq.mailers";
+
+    private AdminFixture fixture;
+    private QueueSession worker;
+
+    @BeforeEach
+    void rejectFourRecords(@TempDir Path directory) throws Exception {
+        fixture = new AdminFixture(directory);
+        fixture.node.addTopic(DEAD, 1, Map.of(TopicConfigCatalog.DEAD_LETTERS_ENABLE, "true"));
+        fixture.node.addTopic("again", 1, Map.of());
+        for (int i = 0; i < 4; i++) {
+            append(
+                    TOPIC,
+                    NewRecord.newBuilder()
+                            .setKeyText("key " + i)
+                            .setValueText("value " + i)
+                            .addHeaders(RecordHeader.newBuilder().setKey("own")));
+        }
+        fixture.admin.createQueue(root(), creation().build()).join();
+        worker = fixture.worker();
+        take(worker, 4);
+        reject(0, 3);
+    }
+
+    @AfterEach
+    void stop() {
+        fixture.close();
+    }
+
+    @Test
+    void shouldDeliverTheOriginalsAgainAndRememberItsProgress() {
+        assertThat(redrive(request().setDryRun(true)).getRedriven()).isEqualTo(4);
+        assertThat(fixture.first().getLag()).isZero();
+
+        assertThat(counts(redrive(request()))).containsExactly(4L, 0L, 0L, 0L, 0L);
+
+        assertThat(take(worker, 4)).containsExactly(0L, 1L, 2L, 3L);
+        assertThat(counts(redrive(request()))).containsExactly(0L, 0L, 0L, 0L, 0L);
+    }
+
+    @Test
+    void shouldWorkInBoundedStepsAndLeaveOutRecordsThatDieAgain() {
+        RedriveResponse first = redrive(request().setMaxRecords(3));
+        assertThat(counts(first)).containsExactly(3L, 0L, 0L, 0L, 1L);
+        take(worker, 3);
+        reject(0, 2);
+
+        RedriveRequest.Builder next = request().addAllPositions(first.getNextList());
+        assertThat(counts(redrive(next))).containsExactly(1L, 0L, 0L, 0L, 0L);
+
+        assertThat(counts(redrive(next))).as("a repeated call").containsExactly(0L, 0L, 0L, 0L, 0L);
+        assertThat(redrive(request().setDryRun(true)).getRedriven()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldProduceTheCopiesOfDeletedOriginalsOnlyOnRequest() {
+        fixture.trim(2);
+        assertThat(counts(redrive(request().setDryRun(true)))).containsExactly(2L, 0L, 2L, 0L, 0L);
+        assertThat(counts(redrive(request().setDryRun(true).setToTopic("again"))))
+                .containsExactly(2L, 2L, 0L, 0L, 0L);
+        assertThat(read("again")).isEmpty();
+
+        assertThat(counts(redrive(request().setToTopic("again")))).containsExactly(2L, 2L, 0L, 0L, 0L);
+
+        assertThat(take(worker, 2)).containsExactly(2L, 3L);
+        assertThat(read("again"))
+                .extracting(
+                        copy -> copy.getKey().toStringUtf8(),
+                        copy -> copy.getValue().toStringUtf8(),
+                        StoredRecord::getHeadersCount)
+                .containsExactly(tuple("key 0", "value 0", 1), tuple("key 1", "value 1", 1));
+    }
+
+    @Test
+    void shouldSkipOlderDeadLettersAndRecordsOfOthers() {
+        StoredRecord last = read(DEAD).get(3);
+        long later = last.getTimestampMs() + 1;
+        append(DEAD, NewRecord.newBuilder().setTimestampMs(later).setValueText("no dead letter"));
+        append(DEAD, NewRecord.newBuilder().setTimestampMs(later).addAllHeaders(last.getHeadersList()));
+        append(
+                DEAD,
+                NewRecord.newBuilder()
+                        .setTimestampMs(later)
+                        .addAllHeaders(last.getHeadersList())
+                        .addHeaders(RecordHeader.newBuilder()
+                                .setKey(DeadLetterHeaders.GROUP)
+                                .setValue(ByteString.copyFromUtf8("another queue"))));
+
+        assertThat(counts(redrive(request().setSinceMs(later)))).containsExactly(1L, 0L, 0L, 6L, 0L);
+
+        assertThat(take(worker, 1)).containsExactly(3L);
+    }
+
+    @Test
+    void shouldRequirePermissionsOnEveryTopicThatItTouches() {
+        TestSecurity security = fixture.node.security;
+        Caller ann = security.allow("ann", Operation.OPERATION_READ, Resource.RESOURCE_GROUP, QUEUE)
+                .enforce()
+                .user("ann");
+        RedriveRequest request = request().setToTopic("again").build();
+
+        for (String topic : List.of(DEAD, "again", TOPIC)) {
+            assertThat(refusal(fixture.admin.redrive(ann, request)).getMetadataMap())
+                    .containsEntry("resource", "topic:" + topic);
+            Operation needed = topic.equals("again") ? Operation.OPERATION_WRITE : Operation.OPERATION_READ;
+            security.allow("ann", needed, Resource.RESOURCE_TOPIC, topic);
+        }
+
+        assertThat(fixture.admin.redrive(ann, request).join().getRedriven()).isEqualTo(4);
+    }
+
+    @Test
+    void shouldRefuseAQueueWithoutADeadLetterTopicAndAnUnknownPartition() {
+        fixture.admin.prepareNative(root(), "plain").join();
+        var unknown = request().addPositions(RedrivePosition.newBuilder().setPartition(1));
+
+        assertThat(refusal(fixture.admin.redrive(
+                                root(), request().setQueue("plain").build()))
+                        .getMessage())
+                .contains("has no dead-letter topic");
+        assertThat(refusal(fixture.admin.redrive(root(), unknown.build())).getMessage())
+                .contains("names partition 1");
+    }
+
+    private void reject(long first, long last) {
+        acknowledge(worker, first, last, Ack.Action.REJECT);
+        await().pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(5))
+                .until(() -> fixture.first().getLag() == 0);
+    }
+
+    private static RedriveRequest.Builder request() {
+        return RedriveRequest.newBuilder().setQueue(QUEUE);
+    }
+
+    private RedriveResponse redrive(RedriveRequest.Builder request) {
+        return fixture.admin.redrive(root(), request.build()).join();
+    }
+
+    /** Returns the counts of redriven, produced, gone, skipped and remaining dead letters. */
+    private static List<Long> counts(RedriveResponse r) {
+        return List.of(r.getRedriven(), r.getProduced(), r.getGone(), r.getSkipped(), r.getRemaining());
+    }
+
+    private void append(String topic, NewRecord.Builder record) {
+        var request = AppendRequest.newBuilder().setTopic(topic).setPartition(0).addRecords(record);
+        fixture.node.plane.appends().append(root(), request.build()).join();
+    }
+
+    private List<StoredRecord> read(String topic) {
+        try (ReadSession session = fixture.node.plane.reads(root(), (why, othersWait) -> {})) {
+            return session.read(ReadRequest.newBuilder().setTopic(topic).build())
+                    .join()
+                    .getRecordsList();
+        }
+    }
+}

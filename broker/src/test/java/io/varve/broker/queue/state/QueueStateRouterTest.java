@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.queue.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.Message;
+import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.fixture.DiscardingLog;
+import io.varve.broker.fixture.TestImage;
+import io.varve.broker.peer.PeerCalls;
+import io.varve.loop.LoopThread;
+import io.varve.metadata.Controller;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataRecord;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.proto.coordinator.v1.QueueHead;
+import io.varve.proto.coordinator.v1.QueuePage;
+import io.varve.proto.coordinator.v1.StoredRun;
+import io.varve.proto.internal.v1.OpenQueueStateRequest;
+import io.varve.proto.internal.v1.ReadQueuePagesRequest;
+import io.varve.proto.internal.v1.WriteQueueStatesRequest;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
+import io.varve.queue.QueueCoordinator;
+import io.varve.queue.core.QueuePartition;
+import io.varve.queue.state.QueueStates;
+import io.varve.queue.state.StateMessages;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Node 1 leads partitions, and a real coordinator on node 2 stores their state. */
+class QueueStateRouterTest implements PeerCalls {
+    private static final String STATE = QueueStates.TOPIC.name();
+    private static final QueuePartition FIRST = new QueuePartition("mailers", TestImage.topicId("mails"), 0);
+    private static final QueuePartition SECOND = new QueuePartition("senders", TestImage.topicId("mails"), 0);
+
+    private final TestImage image = new TestImage().nodes(1, 2).topic("mails");
+    private final List<Message> requests = new CopyOnWriteArrayList<>();
+    private final QueueCoordinator own = coordinator();
+    private final QueueCoordinator other = coordinator();
+    private final LocalQueueStates remote =
+            new LocalQueueStates(other, 2, image, partition -> new DiscardingLog(), Runnable::run);
+    private final QueueStateRouter router = new QueueStateRouter(
+            new LocalQueueStates(own, 1, image, partition -> new DiscardingLog(), Runnable::run),
+            this,
+            new InternalTopicCreator(
+                    QueueStates.TOPIC,
+                    FeatureRange.QUEUES,
+                    image,
+                    new Controller(command -> new CompletableFuture<>(), image, UUID::randomUUID),
+                    1,
+                    1 << 20));
+    private volatile boolean isFrozen;
+
+    private static QueueCoordinator coordinator() {
+        return new QueueCoordinator(
+                new QueueStates.Limits(10, 10, 1), LoopThread.factory(), (doing, cause) -> cause.printStackTrace());
+    }
+
+    @BeforeEach
+    void coordinateOnNodeTwo() {
+        image.topic(STATE);
+        for (int shard = 0; shard < QueueStates.TOPIC.shards(); shard++) {
+            image.partition(STATE, 2, List.of(1, 2), List.of(1, 2));
+            other.runtime().onLeading(shard, 1, new DiscardingLog());
+        }
+        await().pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(5))
+                .ignoreExceptions()
+                .until(() -> other.list(QueueStates.TOPIC.shards() - 1).join().isEmpty());
+    }
+
+    @AfterEach
+    void stop() {
+        own.close();
+        other.close();
+    }
+
+    @Test
+    void shouldLoadAllPiecesOfTheStateThatItWrote() {
+        SortedMap<Long, QueuePage> pages = new TreeMap<>();
+        LongStream.of(0, 1, 40)
+                .forEach(number -> pages.put(
+                        number,
+                        QueuePage.newBuilder()
+                                .addRuns(StoredRun.newBuilder().setCount(1).setDueMs(number))
+                                .build()));
+        router.write(FIRST, open(FIRST).head(), pages).join();
+
+        assertThat(open(FIRST).pages()).isEqualTo(pages);
+        assertThat(requests).filteredOn(ReadQueuePagesRequest.class::isInstance).hasSize(2);
+    }
+
+    @Test
+    void shouldCombineTheWritesOfOneTurnAndAnswerEachByItself() {
+        QueueHead fenced = open(FIRST).head();
+        open(FIRST);
+        QueueHead valid = open(SECOND).head();
+        requests.clear();
+
+        List<CompletableFuture<Void>> writes = CompletableFuture.supplyAsync(
+                        () -> List.of(
+                                router.write(FIRST, fenced, new TreeMap<>()),
+                                router.write(SECOND, valid, new TreeMap<>())),
+                        own.loop()::post)
+                .join();
+
+        assertThat(error(writes.get(0)).getReason()).isEqualTo(ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH);
+        writes.get(1).join();
+        assertThat(requests).hasSize(1);
+    }
+
+    @Test
+    void shouldEndAWriteToASilentCoordinatorAsSoonAsItIsReplaced() {
+        QueueHead head = open(FIRST).head();
+        isFrozen = true;
+        CompletableFuture<Void> write = router.write(FIRST, head, new TreeMap<>());
+        router.imageChanged();
+        assertThat(write).isNotDone();
+
+        int shard = QueueStates.TOPIC.shardOf(FIRST.queue());
+        PartitionImage before =
+                image.get().partition(TestImage.topicId(STATE), shard).orElseThrow();
+        image.plus(new MetadataRecord.PartitionRecord(
+                TestImage.topicId(STATE),
+                before.nextAssignment(
+                        before.assignment(), before.inSync(), new PartitionImage.Leadership(0, 4), before.minIsr())));
+        router.imageChanged();
+
+        assertThat(write).isDone();
+        assertThat(error(write))
+                .extracting(Error::getRetriable, Error::getOutcome)
+                .containsExactly(true, Outcome.OUTCOME_INDETERMINATE);
+        assertThat(error(router.write(FIRST, head, new TreeMap<>())).getReason())
+                .isEqualTo(ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE);
+    }
+
+    private QueueStateRouter.Opened open(QueuePartition partition) {
+        return router.open(OpenQueueStateRequest.newBuilder()
+                        .setKey(StateMessages.key(partition))
+                        .setLeaderEpoch(1)
+                        .setPartitionCount(1)
+                        .build())
+                .join();
+    }
+
+    private static Error error(CompletableFuture<?> call) {
+        return BrokerException.errorOf(
+                Objects.requireNonNull(call.handle((done, failure) -> failure).join()));
+    }
+
+    @Override
+    public <R extends Message> CompletableFuture<R> call(
+            int nodeId, Message request, Class<R> responseType, Duration timeout) {
+        requests.add(request);
+        if (isFrozen) {
+            return new CompletableFuture<>();
+        }
+        if (request instanceof OpenQueueStateRequest open) {
+            return remote.open(open).thenApply(responseType::cast);
+        }
+        return request instanceof ReadQueuePagesRequest read
+                ? remote.readPages(read).thenApply(responseType::cast)
+                : remote.write((WriteQueueStatesRequest) request).thenApply(responseType::cast);
+    }
+
+    @Override
+    public int self() {
+        return 1;
+    }
+}
