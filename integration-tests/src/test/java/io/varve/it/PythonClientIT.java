@@ -20,7 +20,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A client of another language, with stubs generated from our .proto files. {@code dev/python-client install} provides what it needs. */
-@VarveCluster(topics = "polyglot")
+@VarveCluster(topics = {"polyglot", "mails"})
 class PythonClientIT {
     private static final Path SOURCES = Path.of(System.getProperty("varve.sources", ".."));
 
@@ -45,6 +45,27 @@ class PythonClientIT {
                         "3 None None",
                         "UNKNOWN_TOPIC_OR_PARTITION NOT_FOUND");
         assertThat(read(node, partition)).containsExactly("from=java", "from=python", "null=text", "null=null");
+    }
+
+    @Test
+    void shouldWorkOnAQueueWithUnaryCallsAlone(VarveServer node) throws IOException {
+        String script = SOURCES.resolve("dev/python-client").toString();
+        assumeTrue(runs(script, "check"), "skipped: dev/python-client install (as root) provides what is missing");
+        try (var producer =
+                node.client().producer(Serde.string(), Serde.string()).build()) {
+            for (String address : List.of("ann@example.org", "busy@example.org", "nobody")) {
+                producer.sendSync(ProducerRecord.of("mails", "key", address));
+            }
+        }
+
+        String said = Commands.run(List.of(script, "work", node.bootstrap(), "mailers", "mails", "3"));
+
+        assertThat(said.lines())
+                .containsExactlyInAnyOrder(
+                        "ACCEPT ann@example.org at delivery 1",
+                        "RELEASE busy@example.org at delivery 1",
+                        "REJECT nobody at delivery 1",
+                        "ACCEPT busy@example.org at delivery 2");
     }
 
     private static List<String> read(VarveServer node, TopicPartition partition) {

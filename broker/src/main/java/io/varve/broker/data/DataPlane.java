@@ -67,6 +67,10 @@ public final class DataPlane {
         return new ReadSession(this, caller, onStall);
     }
 
+    public PartitionLookup lookup() {
+        return lookup;
+    }
+
     public PartitionQueries queries() {
         return queries;
     }

@@ -2,7 +2,6 @@
 package io.varve.broker.data;
 
 import com.google.common.util.concurrent.MoreExecutors;
-import com.google.protobuf.ByteString;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.Scatter;
 import io.varve.broker.security.Caller;
@@ -18,7 +17,6 @@ import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
-import io.varve.record.RecordHeader;
 import io.varve.replication.Append;
 import io.varve.replication.Delivery;
 import io.varve.replication.ReadIsolation;
@@ -42,7 +40,6 @@ final class RecordRead implements ReadHandle.Listener {
     /** A read whose time is up passes this much of markers and aborted batches before it responds with only its next offset. */
     private static final int SKIPPED_BYTES_MAX = 1 << 20;
 
-    private static final int DECOMPRESSED_MAX = 64 << 20;
     private static final long WAIT_MAX_MILLIS = 30_000;
 
     /** A long poll leaves a quarter of the caller's time, and at most this much, for its response to arrive. */
@@ -217,13 +214,13 @@ final class RecordRead implements ReadHandle.Listener {
             long batchEnd = BatchHeader.nextOffset(bytes, at);
             BatchReader records = VisibleBatches.isAborted(aborted, bytes, at)
                     ? null
-                    : BatchReader.of(bytes.slice(at, size), DECOMPRESSED_MAX); // T16
+                    : BatchReader.of(bytes.slice(at, size), StoredRecords.DECOMPRESSED_MAX); // T16
             while (records != null && records.hasNext()) {
                 LogRecord record = records.next();
                 if (record.offset() < offset) {
                     continue;
                 }
-                StoredRecord stored = stored(record, leaderEpoch);
+                StoredRecord stored = StoredRecords.of(record, leaderEpoch);
                 taken += stored.getSerializedSize();
                 if (isFull(answer, taken)) {
                     return next;
@@ -241,31 +238,6 @@ final class RecordRead implements ReadHandle.Listener {
     private boolean isFull(ReadResponse.Builder answer, int bytes) {
         int records = answer.getRecordsCount();
         return records == maxRecords || (records > 0 && bytes > maxBytes);
-    }
-
-    private static StoredRecord stored(LogRecord record, int leaderEpoch) {
-        StoredRecord.Builder stored = StoredRecord.newBuilder()
-                .setOffset(record.offset())
-                .setTimestampMs(record.timestampMs())
-                .setLeaderEpoch(leaderEpoch);
-        ByteBuffer key = record.key();
-        if (key != null) {
-            stored.setKey(ByteString.copyFrom(key.duplicate()));
-        }
-        ByteBuffer value = record.value();
-        if (value != null) {
-            stored.setValue(ByteString.copyFrom(value.duplicate()));
-        }
-        for (RecordHeader header : record.headers()) {
-            io.varve.proto.v1.RecordHeader.Builder copy =
-                    io.varve.proto.v1.RecordHeader.newBuilder().setKey(header.key());
-            ByteBuffer headerValue = header.value();
-            if (headerValue != null) {
-                copy.setValue(ByteString.copyFrom(headerValue.duplicate()));
-            }
-            stored.addHeaders(copy);
-        }
-        return stored.build();
     }
 
     private static ReadResponse.Builder numbers(Delivery delivery) {

@@ -15,6 +15,7 @@ import io.varve.broker.queue.admin.OpenCores;
 import io.varve.broker.queue.admin.QueueLeaderCalls;
 import io.varve.broker.queue.state.LocalQueueStates;
 import io.varve.broker.queue.state.QueueStateRouter;
+import io.varve.grpc.data.QueueForwardService;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
@@ -124,6 +125,7 @@ final class QueuesStep implements NodeStep {
 
     /** Starts what needs the whole broker. */
     void serve(Broker broker) {
+        base.peers().listener().add(QueueForwardService.of(broker));
         QueueSampler sampler = new QueueSampler(coordinator(), broker.queues().admin());
         metrics.collect(new QueueMetrics(sampler::queues));
         var unused = base.threads().timer().every("sampling queues", SAMPLE_INTERVAL, () -> {

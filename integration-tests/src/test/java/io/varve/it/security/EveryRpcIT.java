@@ -27,6 +27,7 @@ import io.varve.proto.internal.v1.NoteDiskRequest;
 import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.AddPartition;
 import io.varve.proto.v1.Authorization;
+import io.varve.proto.v1.CreateQueueRequest;
 import io.varve.proto.v1.GetMetadataRequest;
 import io.varve.proto.v1.InitTransactionsRequest;
 import io.varve.proto.v1.ListTransactionsRequest;
@@ -35,8 +36,10 @@ import io.varve.proto.v1.ProduceRequest;
 import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.Scope;
 import io.varve.proto.v1.SetUserRequest;
+import io.varve.proto.v1.StartWork;
 import io.varve.proto.v1.SubscribeRequest;
 import io.varve.proto.v1.WatchMetadataRequest;
+import io.varve.proto.v1.WorkRequest;
 import io.varve.transport.ClientTrust;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,6 +71,7 @@ import org.junit.jupiter.api.io.TempDir;
 class EveryRpcIT {
 
     private static final String THING = "thing";
+    private static final String QUEUE = "hidden-queue"; // A queue cannot have the name of a consumer group.
     private static final Empty NOTHING = Empty.getDefaultInstance();
     private static final String NOBODY = SecureNode.basic("nobody");
 
@@ -110,6 +114,11 @@ class EveryRpcIT {
 
     /** With a name wherever one belongs. */
     private static Message sample(Descriptor type) {
+        if (type.equals(WorkRequest.getDescriptor())) { // Only one member of its oneof may begin a stream.
+            return WorkRequest.newBuilder()
+                    .setStart(StartWork.newBuilder().setQueue(THING))
+                    .build();
+        }
         DynamicMessage.Builder request = DynamicMessage.newBuilder(type);
         for (FieldDescriptor field : type.getFields()) {
             boolean isName = field.getOptions().getExtension(Options.identifies) != Resource.RESOURCE_UNSPECIFIED;
@@ -202,6 +211,7 @@ class EveryRpcIT {
             }
         }
         createTransactionalId();
+        createQueue();
         Map<String, Sample> samples = Map.of(
                 "Produce",
                 new Sample(
@@ -231,6 +241,8 @@ class EveryRpcIT {
                 new Sample(NOTHING, true),
                 "ListTransactions",
                 new Sample(NOTHING, true),
+                "ListQueues",
+                new Sample(NOTHING, true),
                 "ListGroups",
                 new Sample(NOTHING, true));
         try (RawCalls calls = atThePublicPort()) {
@@ -242,13 +254,24 @@ class EveryRpcIT {
                     assertThat(passes(calls, method, sample))
                             .as("%s without a right", name(method))
                             .isFalse();
-                    Runnable takeBack = allowExactly(declared, "hidden");
+                    Runnable takeBack = allowExactly(declared, method.getName().equals("ListQueues") ? QUEUE : "hidden");
                     assertThat(passes(calls, method, sample))
                             .as("%s with its right", name(method))
                             .isTrue();
                     takeBack.run();
                 }
             }
+        }
+    }
+
+    private static void createQueue() throws Exception {
+        try (RawCalls calls = atThePublicPort()) {
+            Runnable takeBack = node.allow("nobody", "ALTER_CONFIGS GROUP " + QUEUE);
+            var create = CreateQueueRequest.newBuilder().setQueue(QUEUE).setNoDeadLetterTopic(true);
+            Status status = calls.call("varve.v1.QueueService/CreateQueue", NOBODY, create.build())
+                    .status();
+            assertThat(status.isOk()).as("%s", status).isTrue();
+            takeBack.run();
         }
     }
 

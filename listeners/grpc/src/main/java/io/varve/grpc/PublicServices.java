@@ -7,6 +7,7 @@ import io.netty.channel.EventLoopGroup;
 import io.varve.broker.Broker;
 import io.varve.grpc.control.ControlServices;
 import io.varve.grpc.data.DataServices;
+import io.varve.grpc.data.QueueServices;
 import io.varve.grpc.security.LoginGrpcService;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -18,6 +19,7 @@ public final class PublicServices {
     private final Broker broker;
     private final ControlServices control;
     private final DataServices data;
+    private final QueueServices queues;
     private final List<ServerServiceDefinition> definitions;
 
     /**
@@ -28,8 +30,10 @@ public final class PublicServices {
         this.broker = broker;
         control = new ControlServices(broker, workers, calls);
         data = new DataServices(broker.data());
-        Stream<BindableService> others =
-                Stream.concat(control.services().stream(), Stream.of(new LoginGrpcService(broker.authentication())));
+        queues = new QueueServices(broker);
+        Stream<BindableService> others = Stream.concat(
+                control.services().stream(),
+                Stream.<BindableService>of(new LoginGrpcService(broker.authentication()), queues::definition));
         definitions = Stream.concat(others.map(BindableService::bindService), data.definitions().stream())
                 .toList();
     }
@@ -42,6 +46,7 @@ public final class PublicServices {
     public void endStreams() {
         broker.watchers().close();
         data.close();
+        queues.close();
         control.close();
     }
 }

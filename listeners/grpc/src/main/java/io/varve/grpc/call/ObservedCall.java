@@ -8,8 +8,10 @@ import io.grpc.Status;
 import io.varve.broker.listener.CallObserver;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.ReadResponse;
+import io.varve.proto.v1.ReceiveResponse;
 import io.varve.transport.ProduceBatch;
 import io.varve.transport.SubscribeBatches;
+import io.varve.transport.WorkBatches;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Tells a {@link CallObserver} what goes through one call. <i>As thread-safe as the call.</i> */
@@ -56,6 +58,12 @@ final class ObservedCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, R
         }
         if (message instanceof SubscribeBatches subscribe) {
             return subscribe.batches().readableBytes();
+        }
+        if (message instanceof WorkBatches work) {
+            return work.batches().readableBytes();
+        }
+        if (message instanceof ReceiveResponse received && received.getRecordsCount() > 0) {
+            return received.getSerializedSize();
         }
         if (message instanceof AppendRequest append) {
             return append.getSerializedSize();

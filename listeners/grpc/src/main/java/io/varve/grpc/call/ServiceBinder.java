@@ -27,6 +27,20 @@ public final class ServiceBinder implements BindableService {
         this.replies = replies;
     }
 
+    /** For a service with a bulk method, which has its own marshallers and replaces the generated method of its name. */
+    public ServiceBinder(ServiceDescriptor generated, MethodDescriptor<?, ?> bulk, Executor replies) {
+        this(replacing(generated, bulk), replies);
+    }
+
+    private static ServiceDescriptor replacing(ServiceDescriptor generated, MethodDescriptor<?, ?> bulk) {
+        ServiceDescriptor.Builder descriptor =
+                ServiceDescriptor.newBuilder(generated.getName()).setSchemaDescriptor(generated.getSchemaDescriptor());
+        for (MethodDescriptor<?, ?> method : generated.getMethods()) {
+            descriptor.addMethod(method.getFullMethodName().equals(bulk.getFullMethodName()) ? bulk : method);
+        }
+        return descriptor.build();
+    }
+
     /** Binds a public method to an operation that returns its response. */
     public <Q, A> ServiceBinder sync(MethodDescriptor<Q, A> method, BiFunction<Caller, Q, A> operation) {
         return stream(method, ServerCalls.asyncUnaryCall((request, observer) -> {

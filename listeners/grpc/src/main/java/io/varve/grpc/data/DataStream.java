@@ -8,12 +8,13 @@ import io.varve.broker.data.DataPlane;
 import io.varve.grpc.call.Replies;
 import io.varve.grpc.call.StreamMailbox;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
 import java.util.Map;
 
 /**
- * The life cycle of a produce or subscribe stream. Other threads leave items in its mailbox. <i>Confined to the stream's event loop.</i>
+ * The life cycle of a produce, subscribe or work stream. Other threads leave items in its mailbox. <i>Confined to the stream's event loop.</i>
  *
  * @param <T> the items of the mailbox
  */
@@ -66,7 +67,7 @@ abstract class DataStream<Q, R, T> extends ServerCall.Listener<Q> {
     }
 
     /** Any thread. */
-    final void shutDown() {
+    void shutDown() {
         mailbox.later(() -> fail(
                 ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
                 "the node is shutting down",
@@ -74,8 +75,12 @@ abstract class DataStream<Q, R, T> extends ServerCall.Listener<Q> {
     }
 
     final void fail(ErrorReason reason, String message, String hint) {
+        fail(ErrorReasons.error(reason, message, hint, outcomeOfEnd, Map.of()));
+    }
+
+    final void fail(Error error) {
         if (!isEnded) {
-            Replies.close(call, ErrorReasons.error(reason, message, hint, outcomeOfEnd, Map.of()));
+            Replies.close(call, error);
             end();
         }
     }

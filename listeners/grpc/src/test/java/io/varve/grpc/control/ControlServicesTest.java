@@ -28,6 +28,7 @@ import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.security.Caller;
 import io.varve.grpc.call.CallInterceptor;
 import io.varve.grpc.call.ServiceBinder;
+import io.varve.grpc.data.QueueServices;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.command.CommandBody;
@@ -43,9 +44,11 @@ import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.Scope;
 import io.varve.proto.v1.SessionRequest;
 import io.varve.proto.v1.SessionResponse;
+import io.varve.proto.v1.StartWork;
 import io.varve.proto.v1.TopicMetadata;
 import io.varve.proto.v1.WatchMetadataRequest;
 import io.varve.proto.v1.WatchMetadataResponse;
+import io.varve.proto.v1.WorkRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,8 +73,10 @@ class ControlServicesTest {
     private final TestBroker node = new TestBroker().topics("orders");
     private final EventLoopGroup workers = new DefaultEventLoopGroup(1);
     private final ControlServices services = new ControlServices(node.broker, workers, Runnable::run);
-    private final List<ServerServiceDefinition> definitions =
-            services.services().stream().map(BindableService::bindService).toList();
+    private final List<ServerServiceDefinition> definitions = Stream.concat(
+                    services.services().stream().map(BindableService::bindService),
+                    Stream.of(new QueueServices(node.broker).definition()))
+            .toList();
     private final LongAdder unchecked = new LongAdder();
     private final CallInterceptor interceptor = interceptor(definitions);
 
@@ -83,7 +88,7 @@ class ControlServicesTest {
 
     @Test
     void shouldRequireExactlyThePermissionThatEachMethodDeclares() {
-        node.withGroups().security.enforce();
+        node.withGroups().withQueues().security.enforce();
         List<ServerMethodDefinition<?, ?>> guarded = methods()
                 .filter(method -> declared(method).getScope() == Scope.SCOPE_UNSPECIFIED)
                 .toList();
@@ -226,6 +231,11 @@ class ControlServicesTest {
 
     /** Returns a request with a name in every field that identifies a resource. */
     private static Message sample(Descriptor type) {
+        if (type.equals(WorkRequest.getDescriptor())) { // Only one member of its oneof may begin a stream.
+            return WorkRequest.newBuilder()
+                    .setStart(StartWork.newBuilder().setQueue(THING))
+                    .build();
+        }
         DynamicMessage.Builder request = DynamicMessage.newBuilder(type);
         for (FieldDescriptor field : type.getFields()) {
             boolean isName = field.getOptions().getExtension(Options.identifies) != Resource.RESOURCE_UNSPECIFIED;

@@ -4,6 +4,7 @@ package io.varve.grpc.data;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
+import io.grpc.ServerServiceDefinition;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.listener.CallObserver;
@@ -51,19 +52,26 @@ final class DataServer implements AutoCloseable {
     }
 
     DataServer(Path path, TestDataPlane.Setup setup, int clientWindow) {
+        this(new TestDataPlane(path, setup), List.of(), clientWindow);
+    }
+
+    /** Takes over the node, and serves other services too. */
+    DataServer(TestDataPlane node, List<ServerServiceDefinition> others, int clientWindow) {
         this.clientWindow = clientWindow;
-        node = new TestDataPlane(path, setup);
+        this.node = node;
         services = new DataServices(node.plane);
+        List<ServerServiceDefinition> definitions = new ArrayList<>(services.definitions());
+        definitions.addAll(others);
         var policy = new ListenerPolicy("public", false, false);
         try {
             listener = GrpcListener.start(
                     ListenerSocket.plain(new InetSocketAddress("127.0.0.1", 0)),
-                    services.definitions(),
+                    definitions,
                     new CallInterceptor(
                             policy,
                             node.security.authentication,
                             new LongAdder(),
-                            services.definitions(),
+                            definitions,
                             CallObserver.NONE),
                     new ServerFactory(
                             node.eventLoops,
@@ -105,8 +113,8 @@ final class DataServer implements AutoCloseable {
         return on.newCall(BulkMethods.subscribe(clientBuffers, 2 * TestDataPlane.MAX_BATCH), BulkMethods.callOptions());
     }
 
-    @Override
-    public void close() {
+    /** Ends all connections. Idempotent. */
+    void closeListener() {
         try {
             for (ManagedChannel open : channels) {
                 open.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
@@ -114,6 +122,13 @@ final class DataServer implements AutoCloseable {
             listener.close();
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        try {
+            closeListener();
         } finally {
             clientLoops.close();
             node.close();

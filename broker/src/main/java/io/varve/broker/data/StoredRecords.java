@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import com.google.protobuf.ByteString;
+import io.varve.proto.v1.StoredRecord;
+import io.varve.record.LogRecord;
+import io.varve.record.RecordHeader;
+import java.nio.ByteBuffer;
+
+/** Converts records for the unary calls, whose clients have no batch decoder. */
+public final class StoredRecords {
+    /** The most that a batch may occupy after decompression. */
+    public static final int DECOMPRESSED_MAX = 64 << 20;
+
+    private StoredRecords() {}
+
+    /** Returns a copy that does not refer to the batch's memory. */
+    public static StoredRecord of(LogRecord record, int leaderEpoch) {
+        StoredRecord.Builder stored = StoredRecord.newBuilder()
+                .setOffset(record.offset())
+                .setTimestampMs(record.timestampMs())
+                .setLeaderEpoch(leaderEpoch);
+        ByteBuffer key = record.key();
+        if (key != null) {
+            stored.setKey(ByteString.copyFrom(key.duplicate()));
+        }
+        ByteBuffer value = record.value();
+        if (value != null) {
+            stored.setValue(ByteString.copyFrom(value.duplicate()));
+        }
+        for (RecordHeader header : record.headers()) {
+            io.varve.proto.v1.RecordHeader.Builder copy =
+                    io.varve.proto.v1.RecordHeader.newBuilder().setKey(header.key());
+            ByteBuffer headerValue = header.value();
+            if (headerValue != null) {
+                copy.setValue(ByteString.copyFrom(headerValue.duplicate()));
+            }
+            stored.addHeaders(copy);
+        }
+        return stored.build();
+    }
+}
