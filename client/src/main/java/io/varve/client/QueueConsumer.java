@@ -23,7 +23,8 @@ public interface QueueConsumer<K, V> extends AutoCloseable {
      * records are not renewed automatically; see {@link Delivery#renew}. A record that cannot be deserialized is
      * rejected instead of being returned.
      *
-     * @param wait how long to wait for the first record; zero returns only records that have already arrived
+     * @param wait how long to wait for the first record. Zero returns only records that have already arrived, and the
+     *     consumer keeps those for one second, so a caller that asks less often than that must wait
      * @return the deliveries, or an empty list if the wait is over or another thread has closed the consumer
      * @throws VarveException if the consumer has failed, for example because it lacks a permission
      * @throws IllegalArgumentException if {@code max} is below 1 or the wait is negative

@@ -59,6 +59,16 @@ public final class VarveClient implements AutoCloseable {
         return new ConsumerBuilder<>(context, keySerde, valueSerde, this::producer);
     }
 
+    /** Returns a builder for a worker of a queue whose keys and values are byte arrays. */
+    public QueueConsumerBuilder<byte[], byte[]> queueConsumer() {
+        return queueConsumer(Serde.bytes(), Serde.bytes());
+    }
+
+    /** Returns a builder for a worker of a queue that deserializes keys and values with the given serdes. */
+    public <K, V> QueueConsumerBuilder<K, V> queueConsumer(Serde<K> keySerde, Serde<V> valueSerde) {
+        return new QueueConsumerBuilder<>(context, keySerde, valueSerde);
+    }
+
     /** Returns the administrative client. Every call returns the same instance. */
     public Admin admin() {
         return admin;

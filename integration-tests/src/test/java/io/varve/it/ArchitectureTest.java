@@ -113,6 +113,7 @@ class ArchitectureTest {
 
     private static final String PRODUCER_CORE = "io.varve.client.internal.producer..";
     private static final String MEMBER_CORE = "io.varve.client.internal.group..";
+    private static final String WORKER_CORE = "io.varve.client.internal.worker..";
     private static final String MESSAGES = "io.varve.client.internal.messages..";
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
@@ -181,7 +182,8 @@ class ArchitectureTest {
                 "io.varve.queue.core..",
                 "io.varve.queue.state..",
                 PRODUCER_CORE,
-                MEMBER_CORE
+                MEMBER_CORE,
+                WORKER_CORE
             })
     void shouldKeepCoresPure(String core) {
         check(noClasses()
@@ -354,7 +356,7 @@ class ArchitectureTest {
         check(classes()
                 .that()
                 .resideInAPackage("io.varve.client.internal..")
-                .and(not(resideInAnyPackage(PRODUCER_CORE, MEMBER_CORE, MESSAGES)))
+                .and(not(resideInAnyPackage(PRODUCER_CORE, MEMBER_CORE, WORKER_CORE, MESSAGES)))
                 .should()
                 .onlyBeAccessed()
                 .byAnyPackage("io.varve.client..")
@@ -368,7 +370,7 @@ class ArchitectureTest {
                 .because("the cli prints what nodes answer as it is; everybody else has the values of the public API"));
         check(classes()
                 .that()
-                .resideInAnyPackage(PRODUCER_CORE, MEMBER_CORE)
+                .resideInAnyPackage(PRODUCER_CORE, MEMBER_CORE, WORKER_CORE)
                 .should()
                 .onlyBeAccessed()
                 .byAnyPackage("io.varve.client..", "io.varve.simulation..")

@@ -8,6 +8,7 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.NodeMetadata;
 import io.varve.proto.v1.PartitionMetadata;
 import io.varve.proto.v1.TopicMetadata;
+import io.varve.proto.v1.WorkPartition;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,6 +29,18 @@ public final class FakeCluster implements AutoCloseable {
     private final FakeCoordinator coordinator = new FakeCoordinator(this);
     private final FakeTransactions transactions = new FakeTransactions(this);
     private long index = 1;
+
+    /** The one queue, whatever name a worker gives. */
+    public final FakeQueue queue = new FakeQueue(p -> log(p).leader, p -> log(p).endOffset());
+
+    private FakeLog log(WorkPartition partition) {
+        return topic(Uuids.fromBytes(partition.getTopicId())).log(partition.getPartition());
+    }
+
+    /** Sends new records to the workers that have credit. */
+    public synchronized void dispatch() {
+        queue.dispatch();
+    }
 
     /** Nodes 1 to {@code count}. */
     public static FakeCluster start(int count) {
@@ -128,6 +141,10 @@ public final class FakeCluster implements AutoCloseable {
         log.leaderEpoch++;
         changed();
         nodes.values().forEach(n -> n.ledElsewhere(topic, partition));
+        queue.leaderChanged(WorkPartition.newBuilder()
+                .setTopicId(Uuids.toBytes(topic.id))
+                .setPartition(partition)
+                .build());
     }
 
     /** Looks after the groups. */

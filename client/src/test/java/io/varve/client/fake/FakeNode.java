@@ -14,6 +14,7 @@ import io.varve.proto.v1.InitProducerResponse;
 import io.varve.proto.v1.ListOffsetsRequest;
 import io.varve.proto.v1.ListOffsetsResponse;
 import io.varve.proto.v1.ProduceServiceGrpc;
+import io.varve.proto.v1.QueueServiceGrpc;
 import io.varve.transport.BulkMethods;
 import io.varve.transport.EventLoops;
 import io.varve.transport.ProduceBatch;
@@ -108,12 +109,18 @@ public final class FakeNode implements AutoCloseable {
                         ServerCalls.asyncBidiStreamingCall(answers -> new FakeSubscribe(this, answers)))
                 .addMethod(ConsumeServiceGrpc.getListOffsetsMethod(), ServerCalls.asyncUnaryCall(this::listOffsets))
                 .build();
+        ServerServiceDefinition work = ServerServiceDefinition.builder(QueueServiceGrpc.SERVICE_NAME)
+                .addMethod(
+                        BulkMethods.work(UnpooledByteBufAllocator.DEFAULT, MAX_BATCH_BYTES),
+                        ServerCalls.asyncBidiStreamingCall(answers -> new FakeWork(this, answers)))
+                .build();
         server = new ServerFactory(loops, ServerSettings.forBatchesUpTo(MAX_BATCH_BYTES), executor)
                 .create(
                         new InetSocketAddress("localhost", wantedPort),
                         List.of(
                                 produce,
                                 consume,
+                                work,
                                 new FakeMetadata(this).bindService(),
                                 new FakeGroups(this).bindService(),
                                 cluster.transactions().bindService(),

@@ -22,7 +22,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Takes records out of what was fetched, and moves positions. <i>Confined to the consumer's thread.</i> */
-final class RecordDecoder<K, V> {
+public final class RecordDecoder<K, V> {
     private final Serde<K> keySerde;
     private final Serde<V> valueSerde;
     private final ConsumerCounts counts;
@@ -92,15 +92,7 @@ final class RecordDecoder<K, V> {
 
     private ConsumerRecord<K, V> decode(TopicPartition partition, LogRecord record, int leaderEpoch) throws NotDecoded {
         try {
-            return new ConsumerRecord<>(
-                    partition.topic(),
-                    partition.partition(),
-                    record.offset(),
-                    record.timestampMs(),
-                    leaderEpoch,
-                    value(keySerde, partition.topic(), record.key()),
-                    value(valueSerde, partition.topic(), record.value()),
-                    headers(record.headers()));
+            return decode(partition.topic(), partition.partition(), record, leaderEpoch, keySerde, valueSerde);
         } catch (RuntimeException e) {
             throw new NotDecoded(new ErrorDetails(
                     ErrorCode.INVALID_ARGUMENT,
@@ -113,6 +105,20 @@ final class RecordDecoder<K, V> {
                     detail(partition, record.offset()),
                     e));
         }
+    }
+
+    /** Copies a record out of its batch, and deserializes it. Any thread may call this. */
+    public static <K, V> ConsumerRecord<K, V> decode(
+            String topic, int partition, LogRecord record, int leaderEpoch, Serde<K> keySerde, Serde<V> valueSerde) {
+        return new ConsumerRecord<>(
+                topic,
+                partition,
+                record.offset(),
+                record.timestampMs(),
+                leaderEpoch,
+                value(keySerde, topic, record.key()),
+                value(valueSerde, topic, record.value()),
+                headers(record.headers()));
     }
 
     private static <T> @Nullable T value(Serde<T> serde, String topic, @Nullable ByteBuffer bytes) {

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.client.internal.queue;
+
+import io.varve.client.DeliveryHandler;
+import io.varve.client.ErrorDetails;
+import io.varve.client.Outcome;
+import io.varve.client.Serde;
+import io.varve.client.Subscription;
+import io.varve.client.SubscriptionStats;
+import io.varve.client.internal.ClientContext;
+import io.varve.client.internal.Daemons;
+import io.varve.client.internal.InternalErrors;
+import io.varve.client.internal.QueueConsumerSettings;
+import io.varve.client.internal.worker.Decision;
+import io.varve.client.internal.worker.Job;
+import io.varve.proto.v1.AckAction;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link Subscription} whose threads pass the records of a {@link Worker} to a handler. The worker's lock guards the
+ * mutable fields. <i>Thread-safe.</i>
+ */
+public final class QueueListener<K, V> implements Subscription {
+    private static final long HANDLERS_END_NANOS = 10_000_000_000L;
+
+    private final ClientContext context;
+    private final Serde<K> keySerde;
+    private final Serde<V> valueSerde;
+    private final DeliveryHandler<K, V> handler;
+    private final Worker worker;
+    private final List<Thread> threads = new ArrayList<>();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+    /** Unlike {@link #ended}, the application can neither complete this future nor attach code to it. */
+    private final CompletableFuture<Void> finished = new CompletableFuture<>();
+
+    private final Thread closer;
+    private int running;
+    private boolean isEnding;
+
+    public QueueListener(
+            ClientContext context,
+            QueueConsumerSettings settings,
+            Serde<K> keySerde,
+            Serde<V> valueSerde,
+            DeliveryHandler<K, V> handler) {
+        this.context = context;
+        this.keySerde = keySerde;
+        this.valueSerde = valueSerde;
+        this.handler = handler;
+        this.worker = new Worker(context, settings, settings.maxProcessingTime());
+        String name = context.threadName("queue");
+        this.closer = Daemons.named(name + "-close").newThread(this::finish);
+        ThreadFactory factory = Daemons.named(name + "-handler");
+        for (int i = 0; i < settings.concurrency(); i++) {
+            threads.add(factory.newThread(this::work));
+        }
+        context.opened(this);
+        worker.start();
+        threads.forEach(Thread::start);
+    }
+
+    /** What a handler thread has to report about its last record. */
+    private record Result(
+            Job job, @Nullable QueueDelivery<?, ?> delivery, @Nullable Throwable failure) {}
+
+    private void work() {
+        for (Job job = next(null); job != null; ) {
+            job = next(handle(job));
+        }
+    }
+
+    private Result handle(Job job) {
+        QueueDelivery<K, V> delivery = null;
+        try {
+            delivery = new QueueDelivery<>(worker, job, GrantedBatches.decode(job, keySerde, valueSerde));
+            handler.onDelivery(delivery);
+            return new Result(job, delivery, null);
+        } catch (Exception | Error e) {
+            return new Result(job, delivery, e);
+        } finally {
+            // An interrupt was meant for this record's handler.
+            Thread.interrupted();
+        }
+    }
+
+    /** Settles the last record and waits for the next one, with one turn at the lock. Returns null at the end. */
+    private @Nullable Job next(@Nullable Result last) {
+        worker.lock();
+        long now = worker.now();
+        try {
+            if (last != null) {
+                running--;
+                settle(last, now);
+            }
+            while (!isEnding && worker.core.failure() == null) {
+                Job job = worker.core.take(now);
+                running += job == null ? 0 : 1;
+                worker.core.demand(threads.size() - running);
+                if (job != null) {
+                    return job;
+                }
+                awaitRecords();
+                now = worker.now();
+            }
+            end();
+            return null;
+        } finally {
+            worker.unlock(now);
+        }
+    }
+
+    private void awaitRecords() {
+        try {
+            worker.awaitRecords(Long.MAX_VALUE);
+        } catch (InterruptedException e) {
+            // Only closing ends a handler thread, and the caller checks for that.
+        }
+    }
+
+    private void settle(Result result, long now) {
+        Job job = result.job;
+        Throwable failure = result.failure;
+        if (result.delivery != null && failure == null) {
+            result.delivery.settleByDefault(AckAction.ACK_ACTION_ACCEPT, "", now);
+        } else if (result.delivery != null) {
+            worker.warn("the handler failed on " + result.delivery, failure);
+            result.delivery.settleByDefault(AckAction.ACK_ACTION_RELEASE, String.valueOf(failure), now);
+        } else if (failure instanceof GrantedBatches.UnreadableException) {
+            worker.reject(job, String.valueOf(failure.getMessage()), now);
+        } else {
+            String reason = QueueDelivery.shortened(String.valueOf(failure));
+            worker.core.decide(
+                    new Decision(job, AckAction.ACK_ACTION_RELEASE, Decision.BACK_OFF, reason, null), false, now);
+        }
+        if (failure instanceof Error) {
+            // A missing class or a lack of memory would fail every record, and use up its deliveries.
+            String what = "processing offset " + job.offset() + " of " + job.topic() + "-" + job.partition();
+            worker.core.fail(InternalErrors.of(failure, what, Outcome.INDETERMINATE));
+        }
+    }
+
+    /** Begins the end on a thread of its own, because a handler may be the caller. Needs the lock. */
+    private void end() {
+        if (!isEnding) {
+            isEnding = true;
+            worker.core.pause(true);
+            closer.start();
+        }
+        worker.wakeAll();
+    }
+
+    private void finish() {
+        ErrorDetails failure;
+        worker.lock();
+        try {
+            failure = worker.core.failure();
+            worker.await(() -> running == 0, HANDLERS_END_NANOS);
+        } finally {
+            worker.unlock();
+        }
+        try {
+            worker.close();
+        } finally {
+            // This follows the close, so that an interrupted handler's record is returned, not released.
+            threads.forEach(Thread::interrupt);
+            context.closed(this);
+            try {
+                Confirmation.complete(ended, failure);
+            } finally {
+                finished.complete(null);
+            }
+        }
+    }
+
+    @Override
+    public void pause() {
+        worker.event((core, now) -> core.pause(true));
+    }
+
+    @Override
+    public void resume() {
+        worker.event((core, now) -> core.pause(isEnding));
+    }
+
+    @Override
+    public boolean drain(Duration timeout) {
+        if (threads.contains(Thread.currentThread())) {
+            throw new IllegalStateException("drain was called from the handler, where it would wait for itself");
+        }
+        worker.lock();
+        try {
+            worker.core.pause(true);
+            BooleanSupplier isDrained = () -> running == 0 && worker.core.unconfirmed() == 0;
+            return worker.await(() -> isEnding || isDrained.getAsBoolean(), TimeUnit.NANOSECONDS.convert(timeout))
+                    && !isEnding;
+        } finally {
+            worker.unlock();
+        }
+    }
+
+    @Override
+    public SubscriptionStats stats() {
+        worker.lock();
+        try {
+            return new SubscriptionStats(
+                    worker.confirmed(AckAction.ACK_ACTION_ACCEPT),
+                    worker.confirmed(AckAction.ACK_ACTION_RELEASE),
+                    worker.confirmed(AckAction.ACK_ACTION_REJECT),
+                    0,
+                    running + worker.core.unstarted());
+        } finally {
+            worker.unlock();
+        }
+    }
+
+    @Override
+    public CompletableFuture<Void> ended() {
+        return ended;
+    }
+
+    @Override
+    public void close() {
+        worker.event((core, now) -> end());
+        // Code that is attached to the end runs on the closing thread, and must not wait for it.
+        if (!threads.contains(Thread.currentThread()) && Thread.currentThread() != closer) {
+            finished.join();
+        }
+    }
+}
