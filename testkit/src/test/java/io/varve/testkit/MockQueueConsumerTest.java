@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.varve.client.ConsumerRecord;
+import io.varve.client.Delivery;
+import io.varve.client.ProducerRecord;
+import io.varve.client.VarveException;
+import io.varve.client.errors.InvalidRecordStateException;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class MockQueueConsumerTest {
+    private final MockQueueConsumer<String, String> queue = new MockQueueConsumer<>();
+
+    @Test
+    void shouldAcceptRetryAndDeadLetterAsAListeningWorkerDoes() {
+        queue.deliveryLimit(3);
+        List.of("good", "flaky", "broken", "invalid").forEach(value -> queue.add("jobs", null, value));
+
+        int deliveries = queue.process(delivery -> {
+            String value = delivery.record().value();
+            if (value.equals("broken") || (value.equals("flaky") && delivery.deliveryCount() == 1)) {
+                throw new IOException("failed");
+            } else if (value.equals("invalid")) {
+                delivery.reject("no address");
+            }
+        });
+
+        assertThat(deliveries).isEqualTo(7);
+        assertThat(queue.accepted()).extracting(ConsumerRecord::value).containsExactly("good", "flaky");
+        assertThat(queue.deadLetters())
+                .extracting(dead -> dead.record().offset() + " " + dead.deliveryCount() + " " + dead.reason())
+                .containsExactly("2 3 java.io.IOException: failed", "3 1 no address");
+    }
+
+    @Test
+    void shouldHoldBackDelayedRecordsUntilTheTestAdvancesTheTime() {
+        queue.add(ProducerRecord.of("jobs", "k", "later").deliverAt(Instant.now().plus(Duration.ofHours(1))));
+        queue.advance(Duration.ofMinutes(50));
+        assertThat(queue.receive(1, Duration.ZERO)).isEmpty();
+
+        queue.advance(Duration.ofMinutes(11));
+        queue.receive(1, Duration.ZERO).get(0).retryAfter(Duration.ofSeconds(5));
+        assertThat(queue.receive(1, Duration.ZERO)).isEmpty();
+
+        queue.advance(Duration.ofSeconds(5));
+        assertThat(queue.receive(1, Duration.ZERO)).extracting(Delivery::deliveryCount).containsExactly(2);
+    }
+
+    @Test
+    void shouldRefuseTheAcknowledgementOfALockThatWasNotRenewed() {
+        queue.add("jobs", null, "renewed");
+        queue.add("jobs", null, "expired");
+        List<Delivery<String, String>> deliveries = queue.receive(2, Duration.ZERO);
+        queue.advance(Duration.ofSeconds(20));
+        deliveries.get(0).renew();
+        queue.advance(Duration.ofSeconds(20));
+
+        assertThat(deliveries.get(0).ack()).isCompleted().isSameAs(deliveries.get(0).ack());
+        assertThatThrownBy(deliveries.get(0)::release).hasMessageContaining("already settled with accept");
+        assertThatThrownBy(deliveries.get(1).ack()::join).hasCauseInstanceOf(InvalidRecordStateException.class);
+        assertThat(queue.unfinished()).extracting(ConsumerRecord::value).containsExactly("expired");
+    }
+
+    @Test
+    void shouldWakeABlockedReceiveAndReportInjectedFailures() {
+        CompletableFuture<List<Delivery<String, String>>> blocked =
+                CompletableFuture.supplyAsync(() -> queue.receive(1, Duration.ofMinutes(5)));
+        queue.add("jobs", null, "a");
+        VarveException timeout = MockErrors.timeout();
+        queue.failNextAcknowledgement(timeout);
+
+        assertThatThrownBy(blocked.join().get(0).ack()::join).hasCause(timeout);
+        assertThat(queue.accepted()).isEmpty();
+        queue.failNextReceive(timeout);
+        assertThatThrownBy(() -> queue.receive(1, Duration.ZERO)).isSameAs(timeout);
+        queue.close();
+        assertThatThrownBy(() -> queue.receive(1, Duration.ZERO)).hasMessage("the consumer is closed");
+    }
+}
