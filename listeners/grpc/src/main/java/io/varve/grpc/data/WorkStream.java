@@ -5,6 +5,7 @@ import io.grpc.ServerCall;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.queue.AcquiredRecords;
 import io.varve.broker.queue.QueueOperations;
@@ -43,7 +44,7 @@ final class WorkStream extends DataStream<WorkRequest, WorkBatches, WorkStream.O
         implements QueueSession.Listener {
     static final int RANGES_PER_MESSAGE_MAX = 4_096;
     static final int UNCONFIRMED_MESSAGES_MAX = 256;
-    static final int REQUESTS_AHEAD = 8;
+    private static final int REQUESTS_AHEAD = 8;
     private static final int UNCONFIRMED_RANGES_MAX = 16_384;
 
     /** What gRPC holds for a message, in addition to its bytes. */
@@ -57,10 +58,12 @@ final class WorkStream extends DataStream<WorkRequest, WorkBatches, WorkStream.O
      */
     record Outgoing(WorkResponse.Builder header, ByteBuf batches, int chargedBytes, int ranges) {}
 
+    private final DataPlane plane;
     private final QueueOperations queues;
     private final Caller caller = CallContext.caller();
     private final Queue<Outgoing> unsent = new ArrayDeque<>(); // taken from the mailbox
     private @Nullable QueueSession session;
+    private @Nullable ReadSession remainder; // charges what gRPC still holds after the session is closed
     private int lockMillis;
     private int owedRequests = 1; // The others follow when the queue is prepared.
     private boolean isPreparing;
@@ -73,6 +76,7 @@ final class WorkStream extends DataStream<WorkRequest, WorkBatches, WorkStream.O
 
     WorkStream(ServerCall<WorkRequest, WorkBatches> call, DataPlane plane, QueueOperations queues) {
         super(call, plane, Outcome.OUTCOME_INDETERMINATE);
+        this.plane = plane;
         this.queues = queues;
         call.setOnReadyThreshold(1); // The call is ready only when gRPC has written everything.
     }
@@ -229,12 +233,14 @@ final class WorkStream extends DataStream<WorkRequest, WorkBatches, WorkStream.O
         for (Outgoing item = mailbox.poll(); item != null; item = mailbox.poll()) {
             unsent.add(item);
         }
-        while (!unsent.isEmpty() && (isEnded || isWritable())) {
+        if (hasLeft) {
+            unsent.stream().filter(this::isObsolete).map(Outgoing::batches).forEach(ByteBuf::release);
+            unsent.removeIf(this::isObsolete);
+        }
+        while (!unsent.isEmpty() && !isEnded && isWritable()) {
             Outgoing next = unsent.remove();
             try {
-                if (!isEnded && !(hasLeft && next.header().hasGrant())) {
-                    send(next);
-                }
+                send(next);
             } finally {
                 next.batches().release();
             }
@@ -243,6 +249,11 @@ final class WorkStream extends DataStream<WorkRequest, WorkBatches, WorkStream.O
         if (unsent.isEmpty() && unconfirmedMessages == 0 && !isPreparing) {
             finishIfHalfClosed();
         }
+    }
+
+    /** After a half-close only confirmations and errors are sent, because the records were returned. */
+    private boolean isObsolete(Outgoing item) {
+        return isEnded || item.header().hasGrant();
     }
 
     private void send(Outgoing next) {
@@ -290,6 +301,18 @@ final class WorkStream extends DataStream<WorkRequest, WorkBatches, WorkStream.O
         if (session != null && !hasLeft) {
             hasLeft = true;
             session.close(departure);
+            if (unflushedBytes > 0) {
+                remainder = plane.reads(caller, this);
+                remainder.sending(unflushedBytes);
+            }
+        }
+    }
+
+    @Override
+    public void onComplete() {
+        super.onComplete();
+        if (remainder != null) {
+            remainder.close();
         }
     }
 

@@ -247,6 +247,22 @@ class QueueServicesTest {
     }
 
     @Test
+    void shouldKeepChargingTheBatchesThatAHalfClosedClientHasNotRead() {
+        node.fill(0, 20, 100_000);
+        Worker idle = new Worker(0).attach(0).credit(10);
+        soon(() -> sum(status -> status.records().acquired()) == 10);
+        idle.call.halfClose();
+        soon(() -> sum(QueueStatus::workers) == 0);
+        broker.queues.parts.cores().closeUnused(any -> true).join();
+
+        soon(() -> node.readBudget().usedBytes() >= 100_000);
+        idle.call.request(Integer.MAX_VALUE);
+
+        assertThat(idle.answers.status().isOk()).isTrue();
+        soon(() -> node.readBudget().usedBytes() == 0);
+    }
+
+    @Test
     void shouldAnswerMoreAcknowledgementsThanMayBeUnconfirmed() {
         node.fill(0, 1, 10);
         Worker worker = new Worker().attach(0).credit(1);
