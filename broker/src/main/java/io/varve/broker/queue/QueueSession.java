@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -214,11 +215,32 @@ public final class QueueSession {
         int count = acks.size();
         countAcks(count);
         CompletableFuture<Map<Integer, Error>> result = new CompletableFuture<>();
-        node.loop.post(() -> worker.acknowledge(key, acks, byHolder, isUrgent, errors -> {
+        Consumer<Map<Integer, Error>> reply = errors -> {
             countAcks(-count);
             result.complete(errors);
-        }));
+        };
+        node.loop.post(() -> {
+            // Opening stores state (Q2), so a late acknowledgement would create a deleted queue again.
+            if (byHolder || node.cores.isOpen(key) || node.image.get().hasGroupConfig(queue)) {
+                worker.acknowledge(key, acks, byHolder, isUrgent, reply);
+            } else {
+                reply.accept(WorkerSession.refuseAll(count, noLocks(key)));
+            }
+        });
         return result;
+    }
+
+    private Error noLocks(QueuePartition key) {
+        try {
+            TopicImage topic = node.topic(key);
+            node.leaderEpoch(topic, key.partition());
+            return ErrorReasons.error(
+                    ErrorReason.ERROR_REASON_INVALID_RECORD_STATE,
+                    "queue " + queue + ", " + topic.name() + "-" + key.partition()
+                            + ": the acknowledgement came too late, because the queue has no locks or was deleted");
+        } catch (BrokerException refusal) {
+            return refusal.error();
+        }
     }
 
     private static void requireRange(Ack ack) {

@@ -155,6 +155,10 @@ public final class LeaderCores {
                 Map.of());
     }
 
+    public boolean isOpen(QueuePartition partition) {
+        return cores.containsKey(partition);
+    }
+
     /** Returns what the matching open cores report. */
     public Map<QueuePartition, QueueStatus> statuses(Predicate<QueuePartition> filter) {
         Map<QueuePartition, QueueStatus> found = new LinkedHashMap<>();

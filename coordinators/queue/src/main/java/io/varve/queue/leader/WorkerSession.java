@@ -11,9 +11,11 @@ import io.varve.queue.core.QueuePartition;
 import io.varve.queue.core.Worker.Demand;
 import io.varve.queue.leader.Attachment.Reservation;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +53,7 @@ public final class WorkerSession {
     private final LeaderCores table;
     private final Client client;
     private final Map<QueuePartition, Attachment> attachments = new LinkedHashMap<>();
+    private final Set<QueuePartition> detached = new HashSet<>(); // since the last fetch was answered
     private @Nullable PendingFetch fetch;
     private long credit;
     private int lockMillis;
@@ -58,7 +61,6 @@ public final class WorkerSession {
     private int rotation;
     private boolean wasRefused; // a core was told that the session takes nothing
     private boolean needsWake;
-    private boolean hasDetached; // since the last fetch was answered
     private boolean isClosed;
 
     WorkerSession(LeaderCores table, Client client) {
@@ -76,6 +78,7 @@ public final class WorkerSession {
             try {
                 Attachment attachment = table.attach(this, partition);
                 attachments.put(partition, attachment);
+                detached.remove(partition);
                 attachment.join(attachment.core());
             } catch (CoordinatorException refusal) {
                 report(partition, refusal.error());
@@ -181,7 +184,7 @@ public final class WorkerSession {
     }
 
     /** Returns the acknowledgements that end the locks of these records without a failure. */
-    public static List<Ack> returnAll(Grant grant) {
+    private static List<Ack> returnAll(Grant grant) {
         return grant.ranges().stream()
                 .map(range -> Ack.of(range.firstOffset(), range.lastOffset(), Ack.Action.RETURN, grant.receipt()))
                 .toList();
@@ -221,7 +224,7 @@ public final class WorkerSession {
             if (isDue || !waiting.hasReservations()) {
                 answer();
             }
-        } else if (isDue || hasDetached || !waiting.fetched.isEmpty()) {
+        } else if (isDue || !detached.isEmpty() || !waiting.fetched.isEmpty()) {
             if (waiting.hasReservations()) {
                 waiting.isEnding = true;
                 table.wakeAt(waiting, now + PendingFetch.STORE_WAIT_MILLIS);
@@ -235,7 +238,7 @@ public final class WorkerSession {
         PendingFetch waiting = fetch;
         if (waiting != null) {
             fetch = null;
-            hasDetached = false;
+            detached.clear();
             table.forget(waiting);
             waiting.fetched.forEach(one -> reservedBytes -= one.grant().sizeBytes());
             waiting.reply.accept(waiting.fetched);
@@ -269,7 +272,7 @@ public final class WorkerSession {
     }
 
     private void report(QueuePartition partition, Error why) {
-        hasDetached = true;
+        detached.add(partition);
         table.changed(this);
         client.detached(partition, why);
     }
@@ -337,6 +340,8 @@ public final class WorkerSession {
 
     private void returnNow(QueuePartition partition, Grant grant) {
         grant.release();
-        acknowledge(partition, returnAll(grant), false, false, errors -> {}); // After an error the locks expire.
+        if (table.isOpen(partition)) {
+            acknowledge(partition, returnAll(grant), false, false, errors -> {}); // After an error the locks expire.
+        }
     }
 }
