@@ -11,6 +11,7 @@ import static io.varve.broker.queue.admin.AdminFixture.take;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.queue.QueueSession;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.FeatureRange;
@@ -18,6 +19,8 @@ import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.TopicImage;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.AdministerQueueLeaderResponse;
 import io.varve.proto.v1.AlterQueueRequest;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.CommitOffsetsRequest;
@@ -224,6 +227,24 @@ class QueueAdminTest {
                 .containsExactly(tuple(false, 10L), tuple(true, -1L));
         assertThat(delete().getError().getReason()).isEqualTo(ErrorReason.ERROR_REASON_NETWORK_EXCEPTION);
         assertThat(image().hasGroupConfig(QUEUE)).isTrue();
+    }
+
+    @Test
+    void shouldTakeFromAnotherLeaderOnlyThePartitionsThatItLeads() {
+        fixture.create();
+        fixture.node.leader(1, 2);
+        var answer = AdministerQueueLeaderResponse.newBuilder();
+        for (int partition = 0; partition < TestDataPlane.PARTITIONS; partition++) {
+            answer.addPartitionsBuilder()
+                    .setTopicId(Uuids.toBytes(TestDataPlane.TOPIC))
+                    .setPartition(partition)
+                    .setWorkers(3);
+        }
+        fixture.cluster.peers.script(2, request -> answer.build());
+
+        assertThat(fixture.describe(root(), QUEUE).getPartitionsList())
+                .extracting(QueuePartitionDescription::getWorkers)
+                .containsExactly(0, 3);
     }
 
     @Test

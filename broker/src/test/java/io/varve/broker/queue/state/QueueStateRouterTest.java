@@ -8,6 +8,7 @@ import com.google.protobuf.Message;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.fixture.DiscardingLog;
+import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.loop.LoopThread;
@@ -15,6 +16,8 @@ import io.varve.metadata.Controller;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.coordinator.v1.QueueHead;
 import io.varve.proto.coordinator.v1.QueuePage;
 import io.varve.proto.coordinator.v1.StoredRun;
@@ -146,6 +149,30 @@ class QueueStateRouterTest implements PeerCalls {
                 .containsExactly(true, Outcome.OUTCOME_INDETERMINATE);
         assertThat(error(router.write(FIRST, head, new TreeMap<>())).getReason())
                 .isEqualTo(ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE);
+    }
+
+    @Test
+    void shouldCreateTheCompactedTopicWithTheFirstOpenAndNotWithAQuery() {
+        try (TestBroker node = new TestBroker().topics("mails")) {
+            QueueStateRouter fresh = node.queues.parts.states();
+            UUID mails = node.image.get().topic("mails").orElseThrow().id();
+            assertThat(fresh.describe("mailers").join()).isEmpty();
+            assertThat(node.image.get().topic(STATE)).isEmpty();
+
+            var first = fresh.open(OpenQueueStateRequest.newBuilder()
+                    .setKey(StateMessages.key(new QueuePartition("mailers", mails, 0)))
+                    .setPartitionCount(1)
+                    .build());
+
+            assertThat(first.handle((opened, failure) -> failure == null
+                                    || BrokerException.errorOf(failure).getRetriable())
+                            .join())
+                    .as("the coordinator may still be loading")
+                    .isTrue();
+            TopicImage created = node.image.get().topic(STATE).orElseThrow();
+            assertThat(created.partitions()).hasSize(QueueStates.TOPIC.shards());
+            assertThat(TopicConfigCatalog.isCompacted(created)).isTrue();
+        }
     }
 
     private QueueStateRouter.Opened open(QueuePartition partition) {
