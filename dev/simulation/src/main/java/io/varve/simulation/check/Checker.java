@@ -29,6 +29,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     private final GroupChecks groups;
     private final SettledGroups settledGroups;
     private final TransactionChecks transactions;
+    private final QueueChecks queues;
     private final Map<Integer, Stop> stops = new TreeMap<>();
     private long steps;
 
@@ -42,6 +43,7 @@ public final class Checker implements WorldEvents, ClientEvents {
         settledGroups = new SettledGroups(evidence, positions);
         liveness = new Liveness(evidence);
         groups = new GroupChecks(evidence, invariants);
+        queues = new QueueChecks(evidence);
     }
 
     // ---- what came out
@@ -75,11 +77,17 @@ public final class Checker implements WorldEvents, ClientEvents {
         return evidence.transactions.counts();
     }
 
-    /** What a cluster that nothing disturbs any more still lacks (L1-L10); empty when all is well. */
+    /** Returns how often each kind of event of queues occurred. */
+    public Map<String, Long> queueCounts() {
+        return queues.counts();
+    }
+
+    /** What a cluster that nothing disturbs any more still lacks (L1-L11); empty when all is well. */
     public List<Violation> unhealed() {
         List<Violation> missing = liveness.missing();
         missing = missing.isEmpty() ? settledGroups.missing() : missing;
-        return missing.isEmpty() ? transactions.missing() : missing;
+        missing = missing.isEmpty() ? transactions.missing() : missing;
+        return missing.isEmpty() ? queues.missing() : missing;
     }
 
     /** Whether replicas and transactions have recovered from the faults. Requests may be in flight. */
@@ -90,6 +98,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     /** The last look, at everything and every file. */
     public void finish() {
         invariants.forEach(i -> i.full(EVERYTHING));
+        queues.finish();
     }
 
     // ---- logs
@@ -267,6 +276,7 @@ public final class Checker implements WorldEvents, ClientEvents {
         for (Invariant i : invariants) {
             i.committed(now);
         }
+        evidence.queues.imageCommitted(now);
     }
 
     /** The quorum is about to be re-formed from this image, which may be older than the last committed one (P50). */
@@ -338,6 +348,11 @@ public final class Checker implements WorldEvents, ClientEvents {
         return transactions;
     }
 
+    @Override
+    public QueueEvents queues() {
+        return queues;
+    }
+
     // ---- the loop
 
     @Override
@@ -381,6 +396,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     private void advance(ReplicaMirror leader, ReplicaView view) {
         PartitionTruth partition = leader.partition;
         if (view.leaderEpoch() < partition.uncleanEpoch()) {
+            evidence.queues.diverged.add(partition.id);
             return;
         }
         for (Invariant i : invariants) {
@@ -398,6 +414,7 @@ public final class Checker implements WorldEvents, ClientEvents {
             i.advanced(leader, view, from);
         }
         groups.advanced(partition, from);
+        queues.advanced(partition, from);
     }
 
     @Override

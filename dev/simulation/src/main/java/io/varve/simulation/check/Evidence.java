@@ -17,6 +17,7 @@ final class Evidence {
     final Ledger ledger = new Ledger();
     final GroupTruth groups = new GroupTruth();
     final TransactionTruth transactions = new TransactionTruth(this::partition);
+    final QueueTruth queues = new QueueTruth(this);
     private final Map<LogId, PartitionTruth> partitions = new LinkedHashMap<>();
     private final List<Violation> violations = new ArrayList<>();
 

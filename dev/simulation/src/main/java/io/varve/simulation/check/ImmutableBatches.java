@@ -20,7 +20,8 @@ final class ImmutableBatches extends Invariant {
             BatchSeen batch = leader.partition.committed.at(i);
             if (evidence.ledger.batch(batch.batchId()) == null
                     && !evidence.groups.wrote(batch.batchId())
-                    && !evidence.transactions.isWrittenByNode(batch.batchId())) {
+                    && !evidence.transactions.isWrittenByNode(batch.batchId())
+                    && !evidence.queues.isWrittenByNode(batch.batchId())) {
                 fail(leader.id(), "nobody sent what is committed at " + batch);
             }
         }

@@ -85,6 +85,10 @@ public interface WorldEvents {
 
     TransactionEvents transactions();
 
+    // ---- queues
+
+    QueueEvents queues();
+
     // ---- the loop
 
     /** An event of this replica has been handled, everything of it. */

@@ -4,6 +4,7 @@ package io.varve.simulation.client;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
+import io.varve.record.RecordHeader;
 import io.varve.replication.AckLevel;
 import io.varve.simulation.check.BatchId;
 import io.varve.simulation.check.ClientEvents;
@@ -15,18 +16,26 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** Builds the batches of a transactional or conditional producer, sends them, and tells the checks their fate. <i>Confined to its machine.</i> */
+/** Builds the batches of a transactional, conditional or keyed producer, sends them, and tells the checks their fate. <i>Confined to its machine.</i> */
 final class BatchWriter {
     private static final long APPEND_TIMEOUT_NANOS = 1_200 * RoutedCalls.MILLI;
     private static final int RECORDS_MAX = 3;
-    private static final int BATCH_BYTES_MAX = 1 << 10;
+    private static final int BATCH_BYTES_MAX = 2 << 10;
 
     /** A batch that is ready to be sent. */
     record Built(LogId partition, Sending sending, ByteBuffer bytes) {
         long id() {
             return BatchId.of(bytes, 0);
         }
+    }
+
+    /** The key and the headers of a record. */
+    @SuppressWarnings("ArrayRecordComponent")
+    record Label(byte @Nullable [] key, List<RecordHeader> headers) {
+        static final Label NONE = new Label(null, List.of());
     }
 
     private final RoutedCalls calls;
@@ -43,7 +52,17 @@ final class BatchWriter {
 
     /** Returns a batch of a few records whose values no other batch has. */
     Built build(LogId partition, ProducerIdAndEpoch producer, int sequence, boolean isTransactional) {
-        int count = 1 + calls.host.chance(RECORDS_MAX);
+        return build(partition, producer, sequence, isTransactional, 1 + calls.host.chance(RECORDS_MAX), () -> Label.NONE);
+    }
+
+    /** Returns a batch without a producer id. */
+    Built buildPlain(LogId partition, int count, Supplier<Label> labels) {
+        ProducerIdAndEpoch none = new ProducerIdAndEpoch(BatchHeader.NO_PRODUCER_ID, BatchHeader.NO_PRODUCER_EPOCH);
+        return build(partition, none, BatchHeader.NO_SEQUENCE, false, count, labels);
+    }
+
+    private Built build(
+            LogId partition, ProducerIdAndEpoch producer, int sequence, boolean isTransactional, int count, Supplier<Label> labels) {
         Sending sending =
                 new Sending(number, nextValue, count, AckLevel.ALL, producer.id(), producer.epoch(), sequence, false);
         BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, BATCH_BYTES_MAX, BATCH_BYTES_MAX);
@@ -52,7 +71,8 @@ final class BatchWriter {
                     .putInt(number)
                     .putLong(nextValue++)
                     .array();
-            builder.tryAppend(calls.host.nowMillis(), null, value, List.of());
+            Label label = labels.get();
+            builder.tryAppend(calls.host.nowMillis(), label.key(), value, label.headers());
         }
         ByteBuffer bytes = builder.build();
         BatchHeader.setProducer(bytes, 0, producer.id(), producer.epoch(), sequence, isTransactional);

@@ -19,7 +19,8 @@ public sealed interface ClientRequest
                 ClientRequest.ProducerId,
                 ClientRequest.OfGroup,
                 ClientRequest.Administer,
-                TransactionRequest {
+                TransactionRequest,
+                QueueRequest {
     /** About how much it weighs on the network. */
     default int sizeBytes() {
         return 64;

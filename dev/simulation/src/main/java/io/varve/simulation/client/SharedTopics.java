@@ -5,7 +5,7 @@ import io.varve.storage.LogId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The topics that the transactional clients of a run share with all others, and the phase of that run. */
+/** The topics that the transactional clients or the workers of a run share with all others, and the phase of that run. */
 public final class SharedTopics {
     private static final int BUSY_PAUSE_MILLIS = 600;
     private static final int CALM_PAUSE_MILLIS = 4_000;

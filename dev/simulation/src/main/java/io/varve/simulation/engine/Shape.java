@@ -22,6 +22,7 @@ public record Shape(
 
     private static final long SECOND = 1_000_000_000L;
     private static final String TRANSACTIONS = " transactions";
+    private static final String QUEUES = " queues";
 
     /**
      * Five nodes, three voters, eight partitions; faults for half a minute, then more than the 37 s that the slowest rules need together: a connection that
@@ -34,18 +35,22 @@ public record Shape(
      *
      * @param members of groups; without any there are no groups
      * @param transactions whether there are transactional clients and conditional appends
+     * @param queues whether there are queues and their workers
      */
-    public record Extras(int members, boolean transactions) {}
+    public record Extras(int members, boolean transactions, boolean queues) {}
 
-    /** Without groups and transactions. */
+    /** Without groups, transactions and queues. */
     public Shape(
             int nodes, int voters, int partitions, int producers, int consumers, long faultsEndNanos, long endNanos) {
-        this(nodes, voters, partitions, producers, consumers, faultsEndNanos, endNanos, new Extras(0, false));
+        this(nodes, voters, partitions, producers, consumers, faultsEndNanos, endNanos, new Extras(0, false, false));
     }
 
-    /** Returns {@link #USUAL}, with transactions for one seed in four. These include half of the seeds that a campaign runs twice. */
+    /**
+     * Returns {@link #USUAL}, with transactions for one seed in four. These include half of the seeds that a campaign runs twice. One seed in four has
+     * queues, and half of those have transactions too.
+     */
     public static Shape usual(long seed) {
-        return USUAL.withTransactions(seed % 4 == 2);
+        return USUAL.withTransactions(seed % 4 == 2).withQueues(seed % 8 == 3 || seed % 8 == 6);
     }
 
     public int members() {
@@ -56,28 +61,24 @@ public record Shape(
         return extras.transactions();
     }
 
+    public boolean queues() {
+        return extras.queues();
+    }
+
     public Shape withMembers(int newMembers) {
-        return new Shape(
-                nodes,
-                voters,
-                partitions,
-                producers,
-                consumers,
-                faultsEndNanos,
-                endNanos,
-                new Extras(newMembers, transactions()));
+        return with(new Extras(newMembers, transactions(), queues()));
     }
 
     public Shape withTransactions(boolean enabled) {
-        return new Shape(
-                nodes,
-                voters,
-                partitions,
-                producers,
-                consumers,
-                faultsEndNanos,
-                endNanos,
-                new Extras(members(), enabled));
+        return with(new Extras(members(), enabled, queues()));
+    }
+
+    public Shape withQueues(boolean enabled) {
+        return with(new Extras(members(), transactions(), enabled));
+    }
+
+    private Shape with(Extras changed) {
+        return new Shape(nodes, voters, partitions, producers, consumers, faultsEndNanos, endNanos, changed);
     }
 
     public Shape withLoad(int newPartitions, int newProducers, int newConsumers) {
@@ -96,12 +97,12 @@ public record Shape(
                 consumers,
                 faultsEndNanos / 1000,
                 endNanos / 1000);
-        return text + (members() == 0 ? "" : " members=" + members()) + (transactions() ? TRANSACTIONS : "");
+        return text + (members() == 0 ? "" : " members=" + members()) + (transactions() ? TRANSACTIONS : "") + (queues() ? QUEUES : "");
     }
 
     static Shape parse(String text) {
         long[] values = new long[8];
-        String[] words = text.replace(TRANSACTIONS, "").trim().split(" +", -1);
+        String[] words = text.replace(TRANSACTIONS, "").replace(QUEUES, "").trim().split(" +", -1);
         String[] names = {"nodes", "voters", "partitions", "producers", "consumers", "faultsEnd", "end", "members"};
         int wanted = words.length < names.length ? names.length - 1 : names.length; // the last one may be left out
         for (int i = 0; i < wanted; i++) {
@@ -119,6 +120,6 @@ public record Shape(
                 (int) values[4],
                 values[5] * 1000,
                 values[6] * 1000,
-                new Extras((int) values[7], text.contains(TRANSACTIONS)));
+                new Extras((int) values[7], text.contains(TRANSACTIONS), text.contains(QUEUES)));
     }
 }

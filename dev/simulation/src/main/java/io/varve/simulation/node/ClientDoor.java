@@ -3,9 +3,11 @@ package io.varve.simulation.node;
 
 import io.varve.simulation.client.ClientRequest;
 import io.varve.simulation.client.NodeFront;
+import io.varve.simulation.client.QueueRequest;
 import io.varve.simulation.client.TransactionRequest;
 import io.varve.simulation.engine.NetStream;
 import io.varve.simulation.engine.StreamHandler;
+import org.jspecify.annotations.Nullable;
 
 /** The connections of clients to a node. */
 final class ClientDoor {
@@ -16,6 +18,7 @@ final class ClientDoor {
         GroupVisit visit = new GroupVisit(groups);
         return new StreamHandler() {
             private boolean asksGroups;
+            private @Nullable QueueVisit worker;
 
             @Override
             public void onMessage(Object payload) {
@@ -26,6 +29,15 @@ final class ClientDoor {
                     loop.run(() -> visit.handle(asked, reply));
                 } else if (request.body() instanceof TransactionRequest asked) {
                     groups.transactions().receive(stream, asked, reply);
+                } else if (request.body() instanceof QueueRequest.State call) {
+                    groups.queues().receive(stream, call, reply);
+                } else if (request.body() instanceof QueueRequest asked) {
+                    if (worker == null) {
+                        worker = new QueueVisit(
+                                groups.queues(),
+                                records -> stream.send(new WireTransfer.Numbered(QueueRequest.PUSHED, records)));
+                    }
+                    worker.receive(asked, reply);
                 } else {
                     loop.run(() -> front.handle((ClientRequest) request.body(), reply));
                 }
@@ -33,6 +45,9 @@ final class ClientDoor {
 
             @Override
             public void onClosed(Closed why) {
+                if (worker != null) {
+                    worker.close();
+                }
                 if (asksGroups) {
                     loop.run(visit::close);
                 }

@@ -47,6 +47,7 @@ final class ClientWorkload implements World.Administration {
     private final MoveTraffic moves;
     private final VoterTraffic voters;
     private final TransactionTraffic transactions;
+    private final QueueTraffic queues;
     private int created;
 
     ClientWorkload(World world, OperatorView view) {
@@ -58,8 +59,8 @@ final class ClientWorkload implements World.Administration {
         if (manual) {
             operator.recoverManually();
         }
-        // Transactions replace half of the plain clients, so that their runs take no longer than others.
-        int share = world.plan().shape().transactions() ? 2 : 1;
+        // Transactions and queues replace half of the plain clients, so that their runs take no longer than others.
+        int share = world.plan().shape().transactions() || world.plan().shape().queues() ? 2 : 1;
         for (int i = 0; i * share < world.plan().shape().producers(); i++) {
             producers.add(new SimProducer(world.newClient(), setup(i), world.checker()));
         }
@@ -72,6 +73,7 @@ final class ClientWorkload implements World.Administration {
         this.moves = new MoveTraffic(world, view, operator, this::beginsToChangeMinimum);
         this.voters = new VoterTraffic(world);
         this.transactions = new TransactionTraffic(world, view, operator, TOPICS, partitionsEach());
+        this.queues = new QueueTraffic(world, view, operator);
     }
 
     private ProducerSetup setup(int number) {
@@ -108,6 +110,7 @@ final class ClientWorkload implements World.Administration {
         consumers.forEach(SimConsumer::start);
         groups.begin();
         transactions.begin();
+        queues.begin();
         new AccessTraffic(world, view, operator).begin();
     }
 
@@ -131,6 +134,7 @@ final class ClientWorkload implements World.Administration {
     void stopProducing() {
         producers.forEach(SimProducer::stop);
         transactions.stop();
+        queues.stop();
     }
 
     /** Batches of which nobody has heard yet what became of them. */
@@ -160,7 +164,7 @@ final class ClientWorkload implements World.Administration {
         TopicImage topic = topics.get((int) (fault.amount() % topics.size()));
         switch (fault.what()) {
             case TOPIC_CREATE -> {
-                if (topics.size() < MAX_TOPICS) {
+                if (topics.size() < MAX_TOPICS + (world.plan().shape().queues() ? QueueTraffic.TOPICS.size() : 0)) {
                     Durability durability = random.nextBoolean() ? Durability.FLUSHED : Durability.WRITTEN;
                     operator.createTopic("extra" + ++created, (int) fault.amount(), REPLICAS, 0, durability);
                 }

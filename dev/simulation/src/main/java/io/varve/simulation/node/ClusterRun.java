@@ -120,11 +120,12 @@ public final class ClusterRun implements SeedRun {
             }
         }
 
-        /** A run with transactions stops waiting in the first second in which the condition holds and no request can be in limbo. */
+        /** A run with transactions or queues stops waiting in the first second in which the condition holds and no request can be in limbo. */
         private void until(long limitNanos, BooleanSupplier condition) {
             long nanos =
                     Math.max(plan.shape().faultsEndNanos() + RequestLimbo.DELAY_MAX_NANOS, scheduler.now() + SECOND);
-            for (; plan.shape().transactions() && nanos < limitNanos; nanos += SECOND) {
+            boolean endsEarly = plan.shape().transactions() || plan.shape().queues();
+            for (; endsEarly && nanos < limitNanos; nanos += SECOND) {
                 until(nanos);
                 if (failure != null || condition.getAsBoolean()) {
                     return;
@@ -174,7 +175,7 @@ public final class ClusterRun implements SeedRun {
             return new SeedResult.Stats(
                     scheduler.executed(),
                     scheduler.now(),
-                    new SeedResult.Traffic(checker.acknowledgedBatches(), checker.transactionCounts()),
+                    new SeedResult.Traffic(checker.acknowledgedBatches(), checker.transactionCounts(), checker.queueCounts()),
                     elections,
                     world.truncations(),
                     world.pressure(),

@@ -6,6 +6,7 @@ import io.varve.group.GroupCoordinator;
 import io.varve.loop.Loop;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.replication.Partition;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,14 +14,16 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The group coordinator of a simulated process, on a loop in virtual time. It passes the node's events on to the transaction coordinator, if there is one. */
+/** The group coordinator of a simulated process, on a loop in virtual time. It passes the node's events on to the coordinators of transactions and queues, if it has them. */
 final class NodeGroups {
     private final NodeServices node;
     private final GroupCoordinator coordinator;
     private final InternalTopic topic;
     private final Map<Integer, Integer> epochs = new HashMap<>(); // in which the groups lead, or led last
     private @Nullable Loop loop; // of the groups
+    private final List<InternalTopic> topics = new ArrayList<>();
     private @Nullable NodeTransactions transactions;
+    private @Nullable NodeQueues queues;
 
     /** @param image the newest that the process has heard of */
     NodeGroups(NodeServices node, Supplier<MetadataImage> image, Loop.Factory loops) {
@@ -31,6 +34,7 @@ final class NodeGroups {
                 (doing, cause) -> node.events().groups().threw(node.nodeId(), doing, cause));
         this.topic = new InternalTopic(
                 coordinator.runtime(), node.nodeId(), image, partition -> new ToldGroupLog(node, partition));
+        topics.add(topic);
     }
 
     NodeServices node() {
@@ -40,20 +44,29 @@ final class NodeGroups {
     /** Only runs with transactions have their coordinator, because its loop would shift the random choices of the others. */
     void attach(NodeTransactions attached) {
         transactions = attached;
+        topics.add(attached.topic());
+    }
+
+    void attach(NodeQueues attached) {
+        queues = attached;
+        topics.add(attached.topic());
     }
 
     NodeTransactions transactions() {
         return Objects.requireNonNull(transactions);
     }
 
-    private List<InternalTopic> topics() {
-        return transactions == null ? List.of(topic) : List.of(topic, transactions.topic());
+    NodeQueues queues() {
+        return Objects.requireNonNull(queues);
     }
 
     void isolated(boolean now) {
         coordinator.runtime().onIsolated(now);
         if (transactions != null) {
             transactions.isolated(now);
+        }
+        if (queues != null) {
+            queues.isolated(now);
         }
     }
 
@@ -71,17 +84,20 @@ final class NodeGroups {
     }
 
     void onLeading(Partition partition, int epoch) {
-        topics().forEach(one -> one.onLeading(partition, epoch));
+        topics.forEach(one -> one.onLeading(partition, epoch));
         if (partition.name().startsWith(GroupCoordinator.TOPIC)) {
             Objects.requireNonNull(loop).post(() -> epochs.put(partition.id().partition(), epoch));
         }
     }
 
     void onLeadingEnded(Partition partition, int epoch) {
-        topics().forEach(one -> one.onLeadingEnded(partition, epoch));
+        topics.forEach(one -> one.onLeadingEnded(partition, epoch));
     }
 
     void imageChanged() {
-        topics().forEach(InternalTopic::imageChanged);
+        topics.forEach(InternalTopic::imageChanged);
+        if (queues != null) {
+            queues.imageChanged();
+        }
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
-import io.varve.group.GroupCoordinator;
 import io.varve.loop.Loop;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.stream.MetadataUpdate;
@@ -18,7 +17,6 @@ import io.varve.replication.port.Resignation;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.LogId;
-import io.varve.transaction.machine.TransactionSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -141,8 +139,7 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
     void maintain(long nowMillis, SimRandom random) {
         for (HostedReplica each : watch.all()) {
             Partition partition = each.partition();
-            boolean isInternal = partition.name().startsWith(GroupCoordinator.TOPIC)
-                    || partition.name().startsWith(TransactionSettings.TOPIC.name());
+            boolean isInternal = partition.name().startsWith("__");
             if (!isInternal && random.nextInt(ONE_IN_TRIM) == 0) {
                 long start = each.log().logStartOffset();
                 long length = Math.max(0, partition.highWatermark() - start);

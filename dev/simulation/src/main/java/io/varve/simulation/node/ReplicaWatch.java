@@ -3,6 +3,7 @@ package io.varve.simulation.node;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.varve.queue.state.QueueStates;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.Partition;
 import io.varve.replication.ReplicaProbe;
@@ -118,6 +119,8 @@ final class ReplicaWatch implements ReplicaProbe {
         staging = new BatchSeen(
                 chunk.baseOffset(), chunk.endOffset(), chunk.leaderEpoch(), BatchId.of(chunk.nioBuffer(), 0));
         HostedReplica replica = open.get(id);
+        boolean isQueueState = replica != null && replica.partition().name().startsWith(QueueStates.TOPIC.name());
+        events.queues().staged(staging.batchId(), chunk.nioBuffer(), isQueueState);
         if (chunk.isTransactional()) {
             events.transactions().staged(staging.batchId(), chunk.nioBuffer());
         } else if (replica != null && replica.partition().name().startsWith(TransactionSettings.TOPIC.name())) {

@@ -162,6 +162,9 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         if (world.plan().shape().transactions()) {
             groups.attach(new NodeTransactions(host, world, this, front, this::openLoop));
         }
+        if (world.plan().shape().queues()) {
+            groups.attach(new NodeQueues(host, world, this, front, this::openLoop));
+        }
         directory.onOffline(cause -> loop.post("directory offline", this::directoryFailed));
         replicas.watch().tellAllRecovered();
         world.network().listen(host.nodeId(), this::accept);

@@ -57,14 +57,15 @@ final class TightLimits {
     static TopicSettings topic(TopicImage topic, int nodeId) {
         ReplicaSettings normal = TopicSettings.of(topic, nodeId).replica();
         Durability durability = normal.durability();
+        boolean isKept = topic.internal() || QueueTraffic.TOPICS.contains(topic.name());
         LogSettings log = new LogSettings(
                 durability,
                 SEGMENT_BYTES,
                 SEGMENT_AGE,
                 0,
                 LogSettings.DEFAULT.maxBatchBytes(),
-                durability == Durability.FLUSHED && !topic.internal() ? RETENTION_BYTES : LogSettings.UNLIMITED,
-                topic.internal() ? LogSettings.UNLIMITED : RETENTION_MILLIS,
+                durability == Durability.FLUSHED && !isKept ? RETENTION_BYTES : LogSettings.UNLIMITED,
+                isKept ? LogSettings.UNLIMITED : RETENTION_MILLIS,
                 CompactionSettings.OFF);
         return new TopicSettings(
                 topic.id(),

@@ -195,6 +195,10 @@ public final class World implements FaultTarget {
         return plan;
     }
 
+    long wallMillis(int node) {
+        return host(node).process().clock().wallMillis();
+    }
+
     /** Its process, or none. */
     @Nullable
     RunningNode running(int node) {

@@ -46,9 +46,9 @@ public record SeedResult(@Nullable Failure failure, Stats stats, long traceHash)
         }
     }
 
-    /** @param transactions how often each kind of event of transactions occurred, by its name in the report */
-    public record Traffic(long acknowledgedBatches, Map<String, Long> transactions) {
-        public static final Traffic NONE = new Traffic(0, Map.of());
+    /** The maps say how often each kind of event of transactions and of queues occurred, by its name in the report. */
+    public record Traffic(long acknowledgedBatches, Map<String, Long> transactions, Map<String, Long> queues) {
+        public static final Traffic NONE = new Traffic(0, Map.of(), Map.of());
     }
 
     /** @param links that held too much, so that leaders were asked to wait; {@code busy}: what was refused for that reason */

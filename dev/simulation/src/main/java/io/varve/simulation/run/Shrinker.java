@@ -92,6 +92,9 @@ final class Shrinker {
         if (best.shape().transactions()) {
             attempt(best.with(best.shape().withTransactions(false)), "no transactions");
         }
+        if (best.shape().queues()) {
+            attempt(best.with(best.shape().withQueues(false)), "no queues");
+        }
         Shape shape = best.shape();
         for (int partitions = 1; partitions < shape.partitions(); partitions *= 2) {
             if (attempt(

@@ -53,6 +53,12 @@ public final class SimMain implements Callable<Integer> {
             description = "add transactional clients to every seed, or to none (default: to seeds 2, 6, 10 and so on)")
     private @Nullable Boolean transactions;
 
+    @Option(
+            names = "--queues",
+            negatable = true,
+            description = "add queues and their workers to every seed, or to none (default: to seeds 3, 6, 11, 14 and so on)")
+    private @Nullable Boolean queues;
+
     @Option(names = "--shrink", description = "look for a smaller schedule that fails, and save it")
     private boolean shrink;
 
@@ -90,7 +96,8 @@ public final class SimMain implements Callable<Integer> {
 
     private Shape shape(long ofSeed) {
         Shape usual = Shape.usual(ofSeed).withMembers(members);
-        return transactions == null ? usual : usual.withTransactions(transactions);
+        return usual.withTransactions(transactions == null ? usual.transactions() : transactions)
+                .withQueues(queues == null ? usual.queues() : queues);
     }
 
     private Campaign.@Nullable Failed one(FaultPlan of) {
@@ -132,7 +139,8 @@ public final class SimMain implements Callable<Integer> {
         out.println("FAILED: seed " + failed.plan().seed() + ", step " + failure.step() + ", " + failure.invariant());
         out.println("  " + failure.text());
         out.println("again with: dev/sim --seed " + found.plan().seed() + (members == 0 ? "" : " --members " + members)
-                + (transactions == null ? "" : transactions ? " --transactions" : " --no-transactions"));
+                + (transactions == null ? "" : transactions ? " --transactions" : " --no-transactions")
+                + (queues == null ? "" : queues ? " --queues" : " --no-queues"));
     }
 
     private static String text(Campaign.Failed failed) {

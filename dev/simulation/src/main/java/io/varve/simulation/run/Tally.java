@@ -19,6 +19,7 @@ final class Tally {
     private final List<SeedResult.Stats> all = new ArrayList<>(); // guarded by this
     private final Map<FaultClass, Integer> faults = new EnumMap<>(FaultClass.class); // guarded by this
     private final Map<String, Long> transactions = new TreeMap<>(); // guarded by this
+    private final Map<String, Long> queues = new TreeMap<>(); // guarded by this
     private double virtualSeconds; // guarded by this
     private long events; // guarded by this
 
@@ -26,6 +27,7 @@ final class Tally {
         all.add(stats);
         stats.faults().forEach((what, count) -> faults.merge(what, count, Integer::sum));
         stats.traffic().transactions().forEach((what, count) -> transactions.merge(what, count, Long::sum));
+        stats.traffic().queues().forEach((what, count) -> queues.merge(what, count, Long::sum));
         virtualSeconds += stats.virtualNanos() / NANOS;
         events += stats.events();
     }
@@ -90,12 +92,8 @@ final class Tally {
                 "per 10 seeds, links held too much %.0f times, and %.0f messages were refused as BUSY",
                 10.0 * all.stream().mapToLong(s -> s.pressure().links()).sum() / all.size(),
                 10.0 * all.stream().mapToLong(s -> s.pressure().busy()).sum() / all.size()));
-        if (!transactions.isEmpty()) {
-            lines.add("transactions in all: "
-                    + transactions.entrySet().stream()
-                            .map(e -> e.getValue() + " " + e.getKey())
-                            .collect(Collectors.joining(", ")));
-        }
+        addCounts(lines, "transactions", transactions);
+        addCounts(lines, "queues", queues);
         lines.add("faults per 100 seeds: "
                 + faults.entrySet().stream()
                         .map(e -> String.format(Locale.ROOT, "%s %.0f", e.getKey(), 100.0 * e.getValue() / all.size()))
@@ -106,6 +104,15 @@ final class Tally {
             lines.add("faults that never happened: " + never);
         }
         return lines;
+    }
+
+    private static void addCounts(List<String> lines, String subject, Map<String, Long> counts) {
+        if (!counts.isEmpty()) {
+            lines.add(subject + " in all: "
+                    + counts.entrySet().stream()
+                            .map(e -> e.getValue() + " " + e.getKey())
+                            .collect(Collectors.joining(", ")));
+        }
     }
 
     private long median(ToLongFunction<SeedResult.Stats> of) {

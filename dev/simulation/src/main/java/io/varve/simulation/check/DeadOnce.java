@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.check;
+
+/** Only a rejected record, or one at the delivery limit, is dead. Once it is done it has exactly one copy, if the queue has a target (I43). */
+final class DeadOnce extends QueueInvariant {
+    DeadOnce(Evidence evidence) {
+        super("I43", evidence);
+    }
+
+    @Override
+    void stored(QueueHistory history, QueueHistory.State before, QueueHistory.State after) {
+        for (long offset : after.unfinished().keySet()) {
+            QueueTruth.Stored record =
+                    after.isDead(offset) && !before.isDead(offset) ? truth.record(history.log, offset) : null;
+            if (record != null && !history.mayBeDead(offset, record.batchId())) {
+                fail(history, offset, "is dead, although it was not rejected and is below the delivery limit");
+            }
+        }
+    }
+
+    /** A dead letter is committed. */
+    void copied(QueueHistory history, long offset) {
+        int copies = history.copies.merge(offset, 1, Integer::sum);
+        if (copies > 1 && !truth.isExempt(history) && !truth.areCopiesLost(history)) {
+            fail(history, offset, "has " + copies + " dead letters");
+        }
+    }
+
+    @Override
+    void finished(QueueHistory history, long offset, QueueHistory.State before) {
+        if (history.settings.deadLetterTopic() == null
+                || history.copies.containsKey(offset)
+                || truth.areCopiesLost(history)) {
+            return;
+        }
+        QueueTruth.Stored record = truth.record(history.log, offset);
+        boolean hasOtherEnd = record == null
+                || truth.isGone(history, offset)
+                || !history.mayBeDead(offset, record.batchId())
+                || history.decisions(offset, record.batchId()).isAccepted;
+        if (before.isDead(offset) || !hasOtherEnd) {
+            fail(history, offset, "was dead and is done, but has no dead letter");
+        }
+    }
+}

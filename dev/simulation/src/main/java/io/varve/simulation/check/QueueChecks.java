@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.check;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.varve.proto.Uuids;
+import io.varve.proto.coordinator.v1.QueueHead;
+import io.varve.proto.coordinator.v1.QueueRecord;
+import io.varve.proto.coordinator.v1.QueueRecordKey;
+import io.varve.queue.core.Ack;
+import io.varve.queue.core.Grant;
+import io.varve.queue.core.QueuePartition;
+import io.varve.queue.core.QueueSettings;
+import io.varve.queue.core.Receipt;
+import io.varve.record.LogRecord;
+import io.varve.storage.LogId;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.IntToLongFunction;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/** Decodes the committed records of {@code __queue_state}, and passes them and the events of queues to the invariants I39 to I44 and L11. */
+final class QueueChecks implements QueueEvents {
+    private record Granted(QueuePartition partition, Receipt receipt) {}
+
+    private record Terms(int lockMillis, Moment at) {}
+
+    private record StateKey(LogId shard, ByteBuffer key) {}
+
+    private final Evidence evidence;
+    private final QueueTruth truth;
+    private final OneHolder holders;
+    private final NothingSkipped skips;
+    private final DeadOnce dead;
+    private final QueuesDrain liveness;
+    private final List<QueueInvariant> invariants;
+    private final Map<Granted, Terms> grants = new HashMap<>();
+    private final Map<StateKey, NavigableSet<Long>> stateOffsets = new HashMap<>();
+
+    QueueChecks(Evidence evidence) {
+        this.evidence = evidence;
+        this.truth = evidence.queues;
+        FailuresStay failures = new FailuresStay(evidence);
+        KeyOrder order = new KeyOrder(evidence);
+        this.holders = new OneHolder(evidence, failures);
+        this.skips = new NothingSkipped(evidence);
+        this.dead = new DeadOnce(evidence);
+        this.liveness = new QueuesDrain(evidence, order);
+        this.invariants = List.of(holders, new AcksStay(evidence), skips, failures, dead, order);
+    }
+
+    /** Returns what is missing at the end of a run (L11). */
+    List<Violation> missing() {
+        return liveness.missing();
+    }
+
+    /** The last look. A core that was never replaced after an unclean election has had no reason to look for a truncation. */
+    void finish() {
+        for (QueueHistory history : truth.histories()) {
+            QueueHistory.State state = history.state;
+            if (state != null
+                    && !truth.isStateLost(history)
+                    && state.head().getLeaderEpoch() >= evidence.partition(history.log).uncleanEpoch()) {
+                skips.checkAll(history, state);
+            }
+        }
+    }
+
+    Map<String, Long> counts() {
+        Map<String, Long> all = new TreeMap<>(truth.counts);
+        truth.histories().forEach(one -> all.merge(truth.isExempt(one) ? "partitions exempted" : "partitions checked", 1L, Long::sum));
+        return all;
+    }
+
+    // ---- committed batches
+
+    /** The committed batches of a partition from {@code fromIndex} on are new. */
+    void advanced(PartitionTruth partition, int fromIndex) {
+        for (int i = fromIndex; i < partition.committed.size() && !truth.settings.isEmpty(); i++) {
+            BatchSeen batch = partition.committed.at(i);
+            long offset = batch.baseOffset();
+            for (LogRecord record : truth.stateRecords(batch.batchId())) {
+                ByteBuffer key = Objects.requireNonNull(record.key());
+                stateOffsets
+                        .computeIfAbsent(new StateKey(partition.id, key), absent -> new TreeSet<>())
+                        .add(offset++);
+                stateCommitted(key, record.value());
+            }
+            QueueTruth.Copies copies = truth.copies.get(batch.batchId());
+            if (copies != null) {
+                copies.offsets().forEach(original -> dead.copied(truth.history(copies.partition()), original));
+            }
+        }
+    }
+
+    private void stateCommitted(ByteBuffer keyBytes, @Nullable ByteBuffer valueBytes) {
+        QueueRecordKey key;
+        QueueRecord value;
+        try {
+            key = QueueRecordKey.parseFrom(keyBytes.duplicate());
+            value = valueBytes == null ? null : QueueRecord.parseFrom(valueBytes.duplicate());
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("a coordinator wrote something other than a queue record", e);
+        }
+        QueueHistory history = truth.history(
+                new QueuePartition(key.getQueue(), Uuids.fromBytes(key.getTopicId()), key.getPartition()));
+        if (key.hasPage()) {
+            history.pageCommitted(key.getPage(), value == null ? null : value.getPage());
+        } else if (value != null) {
+            headCommitted(history, value.getHead());
+        } else {
+            if (!truth.isStateLost(history)) {
+                evidence.report("I40", history.log, "the state of queue " + key.getQueue() + " is deleted, but not its topic");
+            }
+            history.state = null;
+        }
+    }
+
+    private void headCommitted(QueueHistory history, QueueHead head) {
+        QueueHistory.State before = history.state;
+        QueueHistory.State after = history.headCommitted(head);
+        truth.count(head.getSequence() == 0 ? "opens" : "writes", 1);
+        if (before == null || truth.isExempt(history)) {
+            return;
+        }
+        invariants.forEach(invariant -> invariant.stored(history, before, after));
+        LongStream.concat(
+                        before.unfinished().keySet().stream().mapToLong(Long::longValue),
+                        LongStream.range(before.head().getEndOffset(), head.getEndOffset()))
+                .filter(after::isDone)
+                .forEach(offset -> invariants.forEach(invariant -> invariant.finished(history, offset, before)));
+    }
+
+    // ---- events
+
+    @Override
+    public void declare(String queue, QueueSettings settings) {
+        truth.settings.put(queue, settings);
+    }
+
+    @Override
+    public void expectsProgress(String queue, String topic, int partition) {
+        liveness.expectsProgress(queue, topic, partition);
+    }
+
+    @Override
+    public void wallClocks(IntToLongFunction millisByNode) {
+        liveness.wallClocks(millisByNode);
+    }
+
+    @Override
+    public void count(String what, long times) {
+        truth.count(what, times);
+    }
+
+    @Override
+    public void staged(long batchId, ByteBuffer batch, boolean isState) {
+        truth.staged(batchId, batch, isState);
+    }
+
+    @Override
+    public void copying(long batchId, QueuePartition partition, List<Long> offsets) {
+        truth.copies.put(batchId, new QueueTruth.Copies(partition, offsets));
+    }
+
+    @Override
+    public void compacted(LogId id, long offset) {
+        truth.compacted.computeIfAbsent(id, absent -> new HashSet<>()).add(offset);
+    }
+
+    @Override
+    public boolean isObsolete(LogId shard, long offset, ByteBuffer key, boolean isTombstone, long cleanEndOffset) {
+        NavigableSet<Long> offsets = stateOffsets.get(new StateKey(shard, key));
+        if (offsets == null || !offsets.contains(offset) || offset >= cleanEndOffset || truth.isUnclean(shard)) {
+            return false;
+        }
+        Long next = offsets.higher(offset);
+        return isTombstone || (next != null && next < cleanEndOffset);
+    }
+
+    @Override
+    public void wallRead(long millis) {
+        truth.latestWallMillis = Math.max(truth.latestWallMillis, millis);
+    }
+
+    @Override
+    public void acquired(QueuePartition partition, Grant grant, Moment now) {
+        QueueHistory history = truth.history(partition);
+        Terms terms = new Terms(grant.lockMillis(), now);
+        grants.put(new Granted(partition, grant.receipt()), terms);
+        Handout handout = Handout.of(partition, grant);
+        for (QueueInvariant.Acquisition one : acquisitions(handout, terms)) {
+            history.decisions(one.offset(), handout.batchId(one.offset())).acquisitions++;
+            check(history, (invariant, state) -> invariant.acquired(history, state, one));
+        }
+    }
+
+    @Override
+    public void delivered(Object session, Handout handout) {
+        QueueHistory history = truth.history(handout.partition());
+        Terms terms = Objects.requireNonNull(grants.get(new Granted(handout.partition(), handout.receipt())));
+        for (QueueInvariant.Acquisition one : acquisitions(handout, terms)) {
+            truth.count("deliveries", 1);
+            if (!truth.isExempt(history)) {
+                holders.given(history, one, session);
+            }
+            check(history, (invariant, state) -> invariant.delivered(history, state, one));
+        }
+    }
+
+    private static List<QueueInvariant.Acquisition> acquisitions(Handout handout, Terms terms) {
+        List<QueueInvariant.Acquisition> all = new ArrayList<>();
+        for (Grant.Range range : handout.ranges()) {
+            for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
+                all.add(new QueueInvariant.Acquisition(
+                        offset, range.deliveryCount(), handout.receipt(), terms.lockMillis(), terms.at()));
+            }
+        }
+        return all;
+    }
+
+    @Override
+    public Runnable acknowledging(Object session, QueuePartition partition, Ack ack, Supplier<Moment> clock) {
+        QueueHistory history = truth.history(partition);
+        List<Runnable> ofLocks = LongStream.rangeClosed(ack.firstOffset(), ack.lastOffset())
+                .mapToObj(offset -> holders.acknowledging(history, session, offset, ack, clock))
+                .toList();
+        return () -> {
+            if (!truth.isExempt(history)) {
+                ofLocks.forEach(Runnable::run);
+            }
+            LongStream.rangeClosed(ack.firstOffset(), ack.lastOffset())
+                    .forEach(offset -> check(history, (invariant, state) -> invariant.confirmed(history, state, offset, ack)));
+        };
+    }
+
+    private void check(QueueHistory history, BiConsumer<QueueInvariant, QueueHistory.State> event) {
+        QueueHistory.State state = history.state;
+        if (truth.isExempt(history)) {
+            return;
+        }
+        if (state == null) { // Q2
+            evidence.report("I40", history.log, "queue " + history.partition.queue() + " works without a committed head");
+        } else {
+            invariants.forEach(invariant -> event.accept(invariant, state));
+        }
+    }
+
+    @Override
+    public void disconnected(Object session) {
+        holders.disconnected(session);
+    }
+
+    @Override
+    public void decided(QueuePartition partition, long offset, long batchId, Ack.Action action) {
+        QueueHistory.Decisions decisions = truth.history(partition).decisions(offset, batchId);
+        decisions.isAccepted |= action == Ack.Action.ACCEPT;
+        decisions.isRejected |= action == Ack.Action.REJECT;
+    }
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.check;
+
+import io.varve.proto.coordinator.v1.QueueHead;
+import io.varve.proto.coordinator.v1.QueuePage;
+import io.varve.proto.coordinator.v1.StoredRun;
+import io.varve.proto.coordinator.v1.StoredState;
+import io.varve.queue.core.QueuePartition;
+import io.varve.queue.core.QueueSettings;
+import io.varve.storage.LogId;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The committed state of one queue in one partition, and what was observed about its records. */
+final class QueueHistory {
+    private static final int PAGE_OFFSETS = 1024; // Q1
+
+    /** What workers have decided about a record, as far as it can justify that the record is done. */
+    static final class Decisions {
+        int acquisitions;
+        boolean isAccepted;
+        boolean isRejected;
+    }
+
+    /** An offset alone does not identify a record, because an unclean election lets the log use it again. */
+    private record RecordId(long offset, long batchId) {}
+
+    /**
+     * The state that one record of the head has committed.
+     *
+     * @param unfinished the run of each unfinished offset
+     */
+    record State(QueueHead head, NavigableMap<Long, StoredRun> unfinished) {
+        boolean isDone(long offset) {
+            return offset < head.getEndOffset() && !unfinished.containsKey(offset);
+        }
+
+        boolean isDead(long offset) {
+            StoredRun run = unfinished.get(offset);
+            return run != null && run.getState() == StoredState.STORED_STATE_DEAD;
+        }
+
+        /** Whether the record can never be delivered again. */
+        boolean isSettled(long offset) {
+            return isDone(offset) || isDead(offset);
+        }
+
+        int failures(long offset) {
+            StoredRun run = unfinished.get(offset);
+            return run == null ? 0 : run.getFailures();
+        }
+    }
+
+    final QueuePartition partition;
+    final LogId log;
+    final QueueSettings settings;
+
+    /** The number of committed dead letters, by offset. */
+    final Map<Long, Integer> copies = new HashMap<>();
+
+    /** The end offset of the first head. */
+    long startOffset;
+
+    /** Null before the first head is committed, and after its tombstone. */
+    @Nullable
+    State state;
+
+    private final Map<Long, QueuePage> pages = new TreeMap<>();
+    private final Map<RecordId, Decisions> decisions = new HashMap<>();
+
+    QueueHistory(QueuePartition partition, QueueSettings settings) {
+        this.partition = partition;
+        this.log = new LogId(partition.topicId(), partition.partition());
+        this.settings = settings;
+    }
+
+    Decisions decisions(long offset, long batchId) {
+        return decisions.computeIfAbsent(new RecordId(offset, batchId), absent -> new Decisions());
+    }
+
+    /** Whether a worker has rejected the record, or it was acquired often enough to have reached the limit. */
+    boolean mayBeDead(long offset, long batchId) {
+        Decisions made = decisions(offset, batchId);
+        return made.isRejected || (settings.deliveryLimit() > 0 && made.acquisitions >= settings.deliveryLimit());
+    }
+
+    /** A page counts from the next head on, which follows it in the same write. */
+    void pageCommitted(long number, @Nullable QueuePage page) {
+        if (page == null) {
+            pages.remove(number);
+        } else {
+            pages.put(number, page);
+        }
+    }
+
+    State headCommitted(QueueHead head) {
+        NavigableMap<Long, StoredRun> unfinished = new TreeMap<>();
+        pages.forEach((number, page) -> {
+            for (StoredRun run : page.getRunsList()) {
+                long first = number * PAGE_OFFSETS + run.getFirst();
+                for (long offset = first; offset < Math.min(first + run.getCount(), head.getEndOffset()); offset++) {
+                    unfinished.put(offset, run);
+                }
+            }
+        });
+        if (state == null) {
+            startOffset = head.getEndOffset();
+        }
+        state = new State(head, unfinished);
+        return state;
+    }
+
+    String describe(long offset) {
+        return "offset " + offset + " of queue " + partition.queue();
+    }
+}
