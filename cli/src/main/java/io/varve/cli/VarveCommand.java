@@ -17,6 +17,7 @@ import io.varve.cli.kubernetes.KubernetesCommand;
 import io.varve.cli.local.LocalCommand;
 import io.varve.cli.partition.PartitionCommand;
 import io.varve.cli.profile.ProfileCommand;
+import io.varve.cli.queue.QueueCommand;
 import io.varve.cli.reassign.ReassignCommand;
 import io.varve.cli.records.ConsumeCommand;
 import io.varve.cli.records.ProduceCommand;
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
@@ -49,6 +51,7 @@ import picocli.CommandLine.ScopeType;
             TopicCommand.class,
             PartitionCommand.class,
             GroupCommand.class,
+            QueueCommand.class,
             TransactionCommand.class,
             ConfigCommand.class,
             ClusterCommand.class,

@@ -39,7 +39,7 @@ abstract class AclChange implements Callable<Integer> {
             arity = "0..1",
             paramLabel = "OPERATION",
             description = "The operation: " + AclCommand.OPERATIONS
-                    + ". May be omitted with --produce, --consume, --group or --transactional-id.")
+                    + ". May be omitted with --produce, --consume, --group, --queue or --transactional-id.")
     private @Nullable String operation;
 
     @Parameters(index = "2", arity = "0..1", paramLabel = "RESOURCE", description = AclCommand.RESOURCE_HELP)
@@ -71,6 +71,12 @@ abstract class AclChange implements Callable<Integer> {
     private List<String> groups = new ArrayList<>();
 
     @Option(
+            names = "--queue",
+            paramLabel = "QUEUE",
+            description = "Shorthand for read group:QUEUE, the permission to be a worker of a queue. May be repeated.")
+    private List<String> queues = new ArrayList<>();
+
+    @Option(
             names = "--transactional-id",
             paramLabel = "ID",
             description =
@@ -95,6 +101,7 @@ abstract class AclChange implements Callable<Integer> {
             footer = {
                 "  varve acl allow billing --produce orders",
                 "  varve acl allow billing --consume orders --group billing",
+                "  varve acl allow mailer --consume mails --queue mailers",
                 "  varve acl allow billing --produce invoices --transactional-id 'billing-*'",
                 "  # Allow all topics whose names begin with orders-, from one address.",
                 "  varve acl allow CN=billing read 'topic:orders-*' --from 10.0.0.7"
@@ -130,6 +137,7 @@ abstract class AclChange implements Callable<Integer> {
                 && produced.isEmpty()
                 && consumed.isEmpty()
                 && groups.isEmpty()
+                && queues.isEmpty()
                 && transactionalIds.isEmpty()) {
             throw CommandFailure.usage(
                     "no operation is given for " + who,
@@ -157,6 +165,7 @@ abstract class AclChange implements Callable<Integer> {
         produced.forEach(topic -> acls.add(input.acl(allows, principal, "write", "topic:" + topic, host, isLiteral)));
         consumed.forEach(topic -> acls.add(input.acl(allows, principal, "read", "topic:" + topic, host, isLiteral)));
         groups.forEach(group -> acls.add(input.acl(allows, principal, "read", "group:" + group, host, isLiteral)));
+        queues.forEach(queue -> acls.add(input.acl(allows, principal, "read", "group:" + queue, host, isLiteral)));
         transactionalIds.forEach(
                 id -> acls.add(input.acl(allows, principal, "write", "transactional-id:" + id, host, isLiteral)));
         return acls;

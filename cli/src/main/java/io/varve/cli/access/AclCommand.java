@@ -29,6 +29,7 @@ import picocli.CommandLine.Spec;
             "OPERATION is " + AclCommand.OPERATIONS + ".",
             "RESOURCE is topic:NAME, group:NAME, transactional-id:NAME or cluster. A final * in NAME"
                     + " matches a prefix; there are no other wildcards.",
+            "The ACLs of a queue are those of the group with its name, so queue:NAME means group:NAME.",
             "A deny ACL overrides every allow ACL.",
         })
 public final class AclCommand implements Callable<Integer> {

@@ -70,6 +70,9 @@ final class AclSyntax {
 
     private static Resource resource(String text) {
         String wanted = text.strip().toUpperCase(Locale.ROOT).replace('-', '_');
+        if (wanted.equals("QUEUE")) {
+            return Resource.RESOURCE_GROUP; // Q22
+        }
         return Arrays.stream(Resource.values())
                 .filter(r -> r != Resource.UNRECOGNIZED && r != Resource.RESOURCE_UNSPECIFIED)
                 .filter(r -> r.name().equals("RESOURCE_" + wanted))

@@ -29,12 +29,12 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "why",
         description = {
-            "Explain the state of the cluster, a node, topic, partition or group.",
+            "Explain the state of the cluster, a node, topic, partition, group or queue.",
             "For each problem, the command shows the cause, how long it has lasted and the next step"
                     + " to take. The exit code is 10 if there is a problem."
         },
         footerHeading = "%nExamples:%n",
-        footer = {"  varve why", "  varve why 3", "  varve why orders:0", "  varve why group/billing"})
+        footer = {"  varve why", "  varve why 3", "  varve why orders:0", "  varve why group/billing", "  varve why queue/mailers"})
 public final class WhyCommand implements Callable<Integer> {
     private final Console console;
 
@@ -50,8 +50,8 @@ public final class WhyCommand implements Callable<Integer> {
             defaultValue = "cluster",
             description = {
                 "The resource to explain: cluster (default), a node id, a topic, TOPIC:PARTITION,"
-                        + " TOPIC/PARTITION or a consumer group.",
-                "If a name is ambiguous, write node/ID, topic/NAME or group/NAME.",
+                        + " TOPIC/PARTITION, a consumer group or a queue.",
+                "If a name is ambiguous, write node/ID, topic/NAME, group/NAME or queue/NAME.",
             })
     private String thing = "cluster";
 
@@ -79,12 +79,13 @@ public final class WhyCommand implements Callable<Integer> {
         return switch (kind) {
             case "node", "broker" -> List.of(ask(client, node(name)));
             case "topic" -> List.of(ask(client, topic(name)));
-            case "group" -> List.of(ask(client, ExplainRequest.newBuilder().setGroup(name)));
+            case "group", "queue" -> List.of(ask(client, ExplainRequest.newBuilder().setGroup(name)));
             case "" -> unnamed(client);
             default -> {
                 if (!name.matches("\\d{1,9}")) {
                     throw CommandFailure.usage(
-                            "'" + thing + "' is neither node/N, topic/NAME nor group/NAME", "see varve why --help");
+                            "'" + thing + "' is neither node/N, topic/NAME, group/NAME nor queue/NAME",
+                            "see varve why --help");
                 }
                 yield List.of(ask(client, topic(thing)));
             }
@@ -111,8 +112,8 @@ public final class WhyCommand implements Callable<Integer> {
             throw new CommandFailure(
                     ExitStatus.NOT_FOUND,
                     "UNKNOWN_TOPIC_OR_PARTITION",
-                    "there is no topic or consumer group named " + thing,
-                    "list them with varve topic list and varve group list");
+                    "there is no topic, consumer group or queue named " + thing,
+                    "list them with varve topic list, varve group list and varve queue list");
         }
         return found;
     }

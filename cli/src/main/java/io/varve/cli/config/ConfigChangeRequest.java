@@ -30,19 +30,23 @@ public record ConfigChangeRequest(List<String> topics, Map<String, String> set, 
     /** @param assignments as {@code KEY=VALUE} */
     public static ConfigChangeRequest of(
             List<String> topics, List<String> assignments, List<String> unset, boolean dryRun) {
+        return new ConfigChangeRequest(topics, assignments(assignments, "retention.ms=86400000"), unset, dryRun);
+    }
+
+    /** Reads names and values that are written as {@code KEY=VALUE}, like the example. */
+    public static Map<String, String> assignments(List<String> assignments, String example) {
         Map<String, String> set = new LinkedHashMap<>();
         for (String assignment : assignments) {
             int equals = assignment.indexOf('=');
             if (equals < 1) {
-                throw CommandFailure.usage(
-                        "'" + assignment + "' is not KEY=VALUE", "for example, write retention.ms=86400000");
+                throw CommandFailure.usage("'" + assignment + "' is not KEY=VALUE", "for example, write " + example);
             }
             String name = assignment.substring(0, equals).strip();
             if (set.putIfAbsent(name, assignment.substring(equals + 1).strip()) != null) {
                 throw CommandFailure.usage(name + " is set twice", "set each config only once");
             }
         }
-        return new ConfigChangeRequest(topics, set, unset, dryRun);
+        return set;
     }
 
     /** Makes them, prints what has changed, and returns the exit code. */

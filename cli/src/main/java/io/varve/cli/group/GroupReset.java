@@ -8,7 +8,6 @@ import io.varve.cli.ItemFailures;
 import io.varve.cli.OutputOptions;
 import io.varve.cli.PartitionName;
 import io.varve.cli.ProtoJson;
-import io.varve.cli.Table;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
@@ -168,26 +167,9 @@ final class GroupReset implements Callable<Integer> {
 
     private int show(ResetOffsetsResponse answer) {
         ItemFailures failures = new ItemFailures();
-        Table table =
-                new Table("TOPIC", ">PARTITION", execute ? ">WAS" : ">IS", execute ? ">IS" : ">WOULD BE", ">STEP");
-        boolean any = false;
-        for (OffsetResetResult one : answer.getResultsList()) {
-            if (failures.note(one.hasError(), one.getError())) {
-                any = true;
-                table.row(
-                        one.getTopic(),
-                        one.getPartition(),
-                        one.getOldOffset() < 0 ? "-" : one.getOldOffset(),
-                        one.getNewOffset(),
-                        one.getOldOffset() < 0 ? "-" : "%+d".formatted(one.getNewOffset() - one.getOldOffset()));
-            }
-        }
-        if (output.json()) {
-            console.println(ProtoJson.of(answer));
-        } else if (any) {
-            console.print(table.render());
-        }
-        if (!execute && any) {
+        String table = ResetPosition.table(answer.getResultsList(), execute, failures);
+        console.print(output.json() ? ProtoJson.of(answer) + "\n" : table);
+        if (!execute && !table.isEmpty()) {
             console.err()
                     .println(
                             answer.getMembers() > 0

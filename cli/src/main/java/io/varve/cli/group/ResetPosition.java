@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.group;
 
+import io.varve.cli.ItemFailures;
+import io.varve.cli.Table;
 import io.varve.cli.records.Position;
 import io.varve.proto.v1.OffsetReset;
+import io.varve.proto.v1.OffsetResetResult;
 import java.time.Instant;
+import java.util.List;
 
 /** A position as people write it for a reset: those of {@link Position}, and steps from where the group is. Stateless. */
-final class ResetPosition {
+public final class ResetPosition {
     private ResetPosition() {}
 
     /** @throws IllegalArgumentException naming the forms that are known */
-    static OffsetReset.Builder parse(String text, Instant now) {
+    public static OffsetReset.Builder parse(String text, Instant now) {
         OffsetReset.Builder reset = OffsetReset.newBuilder();
         if (text.matches("[+-]\\d[\\d_,]*")) {
             return reset.setShift(Long.parseLong(text.replaceAll("[_,]", "")));
@@ -23,5 +27,24 @@ final class ResetPosition {
             return reset.setTimestampMs(time.instant().toEpochMilli());
         }
         return position instanceof Position.End ? reset.setEnd(true) : reset.setBeginning(true);
+    }
+
+    /** Returns the table of the partitions that were or would be reset, or an empty text if all have failed. */
+    public static String table(List<OffsetResetResult> results, boolean isApplied, ItemFailures failures) {
+        Table table =
+                new Table("TOPIC", ">PARTITION", isApplied ? ">WAS" : ">IS", isApplied ? ">IS" : ">WOULD BE", ">STEP");
+        boolean any = false;
+        for (OffsetResetResult one : results) {
+            if (failures.note(one.hasError(), one.getError())) {
+                any = true;
+                table.row(
+                        one.getTopic(),
+                        one.getPartition(),
+                        one.getOldOffset() < 0 ? "-" : one.getOldOffset(),
+                        one.getNewOffset(),
+                        one.getOldOffset() < 0 ? "-" : "%+d".formatted(one.getNewOffset() - one.getOldOffset()));
+            }
+        }
+        return any ? table.render() : "";
     }
 }

@@ -12,12 +12,16 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 @Command(
         name = "consume",
@@ -35,6 +39,10 @@ import picocli.CommandLine.Parameters;
             "  varve consume orders --from end -F -o jsonl",
             "  # Consume as a member of a consumer group.",
             "  varve consume orders -g billing -F",
+            "  # Take one record from a queue.",
+            "  varve consume mails --queue mailers -n 1",
+            "  # Run a program for each record of a queue, eight at a time.",
+            "  varve consume mails --queue mailers -F --exec ./send --concurrency 8",
             "  # Leave out aborted and open transactions.",
             "  varve consume orders --isolation read_committed",
             "  # Copy a topic exactly: nulls, headers, timestamps, partitions, binary data.",
@@ -58,9 +66,16 @@ import picocli.CommandLine.Parameters;
             "  %%T %%K %%V                length in bytes of topic, key, value; -1 for null",
             "  %%H                      number of headers",
             "  %%i                      number of records printed before this one",
+            "  %%c                      delivery count with --queue, starting at 1",
             "  %%[ %%] %%|                log start offset, high watermark, last stable offset,",
             "                          as they were when the command started",
             "  \\n \\t \\r \\0 \\\\ \\xHH %%%%  escapes; %%%% is a percent sign",
+            "",
+            "Input of a command (--exec):",
+            "  standard input          the value",
+            "  $VARVE_RECORD_KEY       the key, if it is text",
+            "  $VARVE_RECORD_...       KEY_BASE64, TOPIC, PARTITION, OFFSET, TIMESTAMP,",
+            "                          QUEUE and DELIVERY_COUNT",
         })
 public final class ConsumeCommand implements Callable<Integer> {
     private final Console console;
@@ -120,6 +135,9 @@ public final class ConsumeCommand implements Callable<Integer> {
                             + " only to partitions without a committed offset. Cannot be combined with --to, --tail or -p.")
     private @Nullable String group;
 
+    @Mixin
+    private QueueOptions queue = new QueueOptions();
+
     @Option(
             names = {"--isolation", "--isolation-level"},
             paramLabel = "LEVEL",
@@ -144,6 +162,9 @@ public final class ConsumeCommand implements Callable<Integer> {
                             + " that is not UTF-8 is in keyBase64 and valueBase64 (default: ${DEFAULT-VALUE}).")
     private Style style = Style.RAW;
 
+    @Spec
+    private @Nullable CommandSpec spec;
+
     /** Their offsets are held in memory. */
     private static final long MAX_TAIL = 1_000_000;
 
@@ -163,25 +184,8 @@ public final class ConsumeCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws IOException {
-        if (follow && to != null) {
-            throw CommandFailure.usage("--follow cannot be combined with --to " + to, "omit one of them");
-        }
-        if (format != null && style != Style.RAW) {
-            throw CommandFailure.usage("--format cannot be combined with --output " + style, "omit one of them");
-        }
-        if (tail != null && (from != null || tail > MAX_TAIL)) {
-            throw from != null
-                    ? CommandFailure.usage("--tail " + tail + " cannot be combined with --from", "omit one of them")
-                    : CommandFailure.usage(
-                            "--tail must be at most " + Units.grouped(MAX_TAIL) + ", not " + Units.grouped(tail),
-                            "use --from with an offset or a time");
-        }
-        if (group != null && (to != null || tail != null || !partitions.isEmpty())) {
-            throw CommandFailure.usage(
-                    "--to, --tail and --partitions cannot be combined with --group, because the group assigns the partitions and offsets",
-                    "omit those options, or omit --group");
-        }
+    public Integer call() throws IOException, InterruptedException {
+        checkOptions();
         ReadPlan.Request request;
         RecordPrinter printer;
         try {
@@ -202,6 +206,12 @@ public final class ConsumeCommand implements Callable<Integer> {
             throw CommandFailure.usage(String.valueOf(e.getMessage()), hint);
         }
         try (VarveClient client = connection.client(console)) {
+            if (queue.isGiven()) {
+                QueueOptions.Request work = new QueueOptions.Request(
+                        topics.stream().distinct().toList(), limit == null ? Long.MAX_VALUE : limit, follow);
+                queue.run(console, connection, client, work, printer);
+                return ExitStatus.OK.code();
+            }
             if (group != null) {
                 new GroupReading(
                                 console,
@@ -230,6 +240,32 @@ public final class ConsumeCommand implements Callable<Integer> {
                     .run(client);
         }
         return ExitStatus.OK.code();
+    }
+
+    private void checkOptions() {
+        queue.check(
+                Objects.requireNonNull(spec).commandLine().getParseResult().matchedOptions().stream()
+                        .map(OptionSpec::longestName)
+                        .toList(),
+                format);
+        if (follow && to != null) {
+            throw CommandFailure.usage("--follow cannot be combined with --to " + to, "omit one of them");
+        }
+        if (format != null && style != Style.RAW) {
+            throw CommandFailure.usage("--format cannot be combined with --output " + style, "omit one of them");
+        }
+        if (tail != null && (from != null || tail > MAX_TAIL)) {
+            throw from != null
+                    ? CommandFailure.usage("--tail " + tail + " cannot be combined with --from", "omit one of them")
+                    : CommandFailure.usage(
+                            "--tail must be at most " + Units.grouped(MAX_TAIL) + ", not " + Units.grouped(tail),
+                            "use --from with an offset or a time");
+        }
+        if (group != null && (to != null || tail != null || !partitions.isEmpty())) {
+            throw CommandFailure.usage(
+                    "--to, --tail and --partitions cannot be combined with --group, because the group assigns the partitions and offsets",
+                    "omit those options, or omit --group");
+        }
     }
 
     private RecordPrinter printer() throws IOException {

@@ -41,6 +41,7 @@ final class JsonInput implements RecordSource {
             "partition",
             "offset",
             "leaderEpoch",
+            "deliveryCount",
             "timestamp",
             "timestampMs",
             "log",

@@ -58,6 +58,9 @@ final class JsonPrinter implements RecordPrinter {
         json.writeNumberField("partition", from.partition());
         json.writeNumberField("offset", from.offset());
         json.writeNumberField("leaderEpoch", from.leaderEpoch());
+        if (printed.deliveryCount() > 0) {
+            json.writeNumberField("deliveryCount", printed.deliveryCount());
+        }
         json.writeStringField("timestamp", RecordFormat.rfc3339(from.timestampMs()));
         bytes("key", from.key());
         json.writeArrayFieldStart("headers");

@@ -10,6 +10,7 @@ import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * A place in a partition as the user writes it: {@code beginning}, {@code end}, an offset, {@code @time} or
@@ -55,6 +56,15 @@ public sealed interface Position {
                 boolean isTime = text.startsWith("@") || text.matches("\\d{4}-.*|-\\d.*[a-zA-Z]");
                 return isTime ? new Time(time(text, now)) : new Offset(offset(text));
             }
+        }
+    }
+
+    /** Reads a time, with or without the {@code @}; empty if the text is none. */
+    static Optional<Instant> parseTime(String text, Instant now) {
+        try {
+            return Optional.of(time(text, now));
+        } catch (InvalidFormatException e) {
+            return Optional.empty();
         }
     }
 

@@ -21,9 +21,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -46,6 +48,8 @@ import picocli.CommandLine.Parameters;
             "  printf 'k1\\tv1\\n' | varve produce orders -f '%%k\\t%%v\\n'",
             "  # Delete a key from a compacted topic.",
             "  varve produce orders -k order-1 --tombstone",
+            "  # Have queues deliver a record in ten minutes.",
+            "  varve produce mails --delay 10m 'a reminder'",
             "",
             "Format fields (-f):",
             "  %%k %%v                   key, value",
@@ -130,6 +134,9 @@ public final class ProduceCommand implements Callable<Integer> {
             description = "The compression codec: none, gzip, snappy, lz4 or zstd (default: ${DEFAULT-VALUE}).")
     private Codec codec = Codec.NONE;
 
+    @Mixin
+    private DelayOptions delay = new DelayOptions();
+
     public ProduceCommand(Console console) {
         this.console = console;
     }
@@ -137,6 +144,7 @@ public final class ProduceCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         checkSingle();
+        Supplier<Instant> dueTimes = delay.dueTimes();
         boolean single = value != null || tombstone;
         InputFormat lines = isJson() ? InputFormat.LINES : inputFormat();
         List<Header> parsedHeaders =
@@ -150,7 +158,7 @@ public final class ProduceCommand implements Callable<Integer> {
                     .onBufferFull(BufferFull.BLOCK)
                     .deliveryTimeout(deliveryTimeout(single))
                     .build();
-            RecordTemplate template = new RecordTemplate(topic, partition, bytes(key), parsedHeaders);
+            RecordTemplate template = new RecordTemplate(topic, partition, bytes(key), parsedHeaders, dueTimes);
             if (single) {
                 return one(producer, template.of(bytes(value)));
             }

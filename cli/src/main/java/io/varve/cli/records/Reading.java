@@ -128,6 +128,9 @@ final class Reading {
                     if (printed == limit || range == null || each.offset() >= range.end()) {
                         break;
                     }
+                    if (!printer.wants(each)) {
+                        continue;
+                    }
                     printer.print(new ReadRecord(each, range.log(), printed));
                     printed++;
                     printedBytes += length(each.key()) + length(each.value());

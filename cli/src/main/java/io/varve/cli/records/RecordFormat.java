@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * %t topic  %k key  %v value  %h headers  %p partition  %o offset  %e leader epoch  %d timestamp  %i count from 0
  * %T %K %V lengths in bytes  %H number of headers  %[ log start  %] high watermark  %| last stable offset
+ * %c delivery count in a queue
  * %k{hex} %k{base64}, the same for %v and %t    %d{millis} (default) %d{seconds} %d{rfc3339}
  * %h{%k=%v,} writes the inner format for each header
  * </pre>
@@ -77,6 +78,7 @@ final class RecordFormat {
             case 'o' -> number(field, from -> Long.toString(from.record().offset()));
             case 'e' -> number(field, from -> Integer.toString(from.record().leaderEpoch()));
             case 'i' -> number(field, from -> Long.toString(from.index()));
+            case 'c' -> number(field, from -> Integer.toString(from.deliveryCount()));
             case 'T' ->
                 number(field, from -> Integer.toString(utf8(from.record().topic()).length));
             case 'K' -> number(field, from -> length(from.record().key()));
@@ -89,7 +91,7 @@ final class RecordFormat {
             default ->
                 throw new InvalidFormatException(
                         "unknown field " + field.text()
-                                + " in the format: the valid fields are %t %k %v %h %p %o %e %d %i, %T %K %V %H, %[ %] %| and %%");
+                                + " in the format: the valid fields are %t %k %v %h %p %o %e %d %i %c, %T %K %V %H, %[ %] %| and %%");
         };
     }
 

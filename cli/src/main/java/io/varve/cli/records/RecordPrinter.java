@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import io.varve.client.ConsumerRecord;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Optional;
@@ -8,6 +9,11 @@ import java.util.Optional;
 /** Writes consumed records, one after the other. Confined to one thread. */
 interface RecordPrinter {
     void print(ReadRecord from) throws IOException;
+
+    /** Returns whether the record is to be printed and counted. */
+    default boolean wants(ConsumerRecord<byte[], byte[]> record) {
+        return true;
+    }
 
     /** After the last record; also when there was none. */
     default void end() throws IOException {}

@@ -3,24 +3,35 @@ package io.varve.cli.records;
 
 import io.varve.client.Header;
 import io.varve.client.ProducerRecord;
+import java.time.Instant;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What the command line says about every record; the input of a record wins where it says something. Immutable. */
-record RecordTemplate(String topic, @Nullable Integer partition, byte @Nullable [] key, List<Header> headers) {
+record RecordTemplate(
+        String topic,
+        @Nullable Integer partition,
+        byte @Nullable [] key,
+        List<Header> headers,
+        @Nullable Supplier<Instant> dueTimes) {
     ProducerRecord<byte[], byte[]> of(byte @Nullable [] value) {
-        return new ProducerRecord<>(topic, partition, null, key, value, headers);
+        return delayed(new ProducerRecord<>(topic, partition, null, key, value, headers));
     }
 
     ProducerRecord<byte[], byte[]> of(RecordSource.InputRecord input) {
-        return new ProducerRecord<>(
+        return delayed(new ProducerRecord<>(
                 topic,
                 input.partition() == null ? partition : input.partition(),
                 input.timestampMillis(),
                 input.key() == null ? key : input.key(),
                 input.value(),
-                all(input.headers()));
+                all(input.headers())));
+    }
+
+    private ProducerRecord<byte[], byte[]> delayed(ProducerRecord<byte[], byte[]> record) {
+        return dueTimes == null ? record : record.deliverAt(dueTimes.get());
     }
 
     /** Those of the input first: what the command line adds is the newer. */

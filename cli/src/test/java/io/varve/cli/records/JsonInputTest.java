@@ -49,7 +49,7 @@ class JsonInputTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            {"vaule":"v"}                        | unknown field "vaule"; the valid fields are headers, key,
+            {"vaule":"v"}                        | unknown field "vaule"; the valid fields are deliveryCount, headers,
             {"key":"k"}                          | it has no value; for a tombstone, write "value":null
             {"value":{"id":1}}                   | "value" must be a string
             {"value":5}                          | "value" must be a string

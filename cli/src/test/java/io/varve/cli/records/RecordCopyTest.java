@@ -86,7 +86,7 @@ class RecordCopyTest {
         }
         printer.end();
 
-        RecordTemplate template = new RecordTemplate("copy", null, null, List.of());
+        RecordTemplate template = new RecordTemplate("copy", null, null, List.of(), null);
         RecordSource source = reading.of(new ByteArrayInputStream(out.toByteArray()));
         List<String> copies = new ArrayList<>();
         for (RecordSource.InputRecord next = source.next(); next != null; next = source.next()) {

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.queue;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.ConnectionOptions;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.OutputOptions;
+import io.varve.cli.ProtoJson;
+import io.varve.proto.v1.AlterQueueRequest;
+import io.varve.proto.v1.AlterQueueResponse;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "alter",
+        description = {"Change the configs of a queue.", "The change is atomic, and workers need no restart."},
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve queue alter mailers --lock 5m --max-deliveries 10",
+            "  varve queue alter mailers --set queue.max.pending=200000",
+            "  varve queue alter mailers --unset queue.max.pending"
+        })
+final class QueueAlter implements Callable<Integer> {
+    private final Console console;
+
+    @Mixin
+    private ConnectionOptions connection = new ConnectionOptions();
+
+    @Mixin
+    private OutputOptions output = new OutputOptions();
+
+    @Parameters(paramLabel = "QUEUE", description = "The name of the queue.")
+    private String name = "";
+
+    @Mixin
+    private QueueConfigOptions options = new QueueConfigOptions();
+
+    @Option(
+            names = "--set",
+            paramLabel = "KEY=VALUE",
+            description = "Set any config of the queue. May be repeated. varve queue describe --configs lists them.")
+    private List<String> set = List.of();
+
+    @Option(
+            names = "--unset",
+            paramLabel = "KEY",
+            description = "Reset a config to the default of Kafka's share groups. May be repeated.")
+    private List<String> unset = List.of();
+
+    @Option(names = "--dry-run", description = "Validate the change without applying it.")
+    private boolean dryRun;
+
+    QueueAlter(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        AlterQueueRequest request = AlterQueueRequest.newBuilder()
+                .setQueue(name)
+                .putAllSet(options.with(set))
+                .addAllUnset(unset)
+                .setValidateOnly(dryRun)
+                .build();
+        if (request.getSetCount() + request.getUnsetCount() == 0) {
+            throw CommandFailure.usage("no change is given", "use an option such as --lock 5m, or --set KEY=VALUE");
+        }
+        AlterQueueResponse answer;
+        try (QueueCalls calls = new QueueCalls(console, connection)) {
+            answer = calls.ask(queues -> queues.alter(request));
+        }
+        if (output.json()) {
+            console.println(ProtoJson.of(answer));
+        } else {
+            console.print(QueueReport.configs(answer.getConfigsList().stream()
+                    .filter(config -> request.containsSet(config.getName()) || unset.contains(config.getName()))
+                    .toList()));
+            if (dryRun) {
+                console.err().println("note: nothing was done; omit --dry-run to change the configs");
+            }
+        }
+        return ExitStatus.OK.code();
+    }
+}

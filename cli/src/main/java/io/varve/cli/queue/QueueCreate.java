@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.queue;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.ConnectionOptions;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.OutputOptions;
+import io.varve.cli.ProtoJson;
+import io.varve.proto.AclWords;
+import io.varve.proto.v1.CreateQueueRequest;
+import io.varve.proto.v1.CreateQueueResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "create",
+        description = {
+            "Create a queue on existing topics, with a dead-letter topic.",
+            "By default, the queue starts at the beginning of its topics and locks a record for 30s. It retries a"
+                    + " failed record after 1s, and doubles that delay up to 5m. After 5 failures, it copies the"
+                    + " record to the topic dlq.QUEUE, which this command creates."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve queue create mailers mails",
+            "  varve queue create payouts payments --order key --lock 2m --max-deliveries 10"
+        })
+final class QueueCreate implements Callable<Integer> {
+    private final Console console;
+
+    @Mixin
+    private ConnectionOptions connection = new ConnectionOptions();
+
+    @Mixin
+    private OutputOptions output = new OutputOptions();
+
+    @Parameters(index = "0", paramLabel = "QUEUE", description = "The name of the queue.")
+    private String name = "";
+
+    @Parameters(index = "1..*", arity = "1..*", paramLabel = "TOPIC", description = "The topics that it reads.")
+    private List<String> topics = List.of();
+
+    @Option(
+            names = "--from",
+            paramLabel = "beginning|end",
+            description = "Whether the queue delivers the records that the topics already have (default: beginning).")
+    private @Nullable String from;
+
+    @Mixin
+    private QueueConfigOptions options = new QueueConfigOptions();
+
+    @Option(
+            names = "--no-dead-letter-topic",
+            description = "Create no dead-letter topic. Rejected records are then discarded, and failed ones are"
+                    + " retried without limit unless you set --max-deliveries.")
+    private boolean noDeadLetterTopic;
+
+    @Option(
+            names = {"-c", "--config"},
+            paramLabel = "KEY=VALUE",
+            description = "Set any config of the queue. May be repeated.")
+    private List<String> configs = List.of();
+
+    QueueCreate(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        CreateQueueRequest request = request();
+        CreateQueueResponse answer;
+        try (QueueCalls calls = new QueueCalls(console, connection)) {
+            answer = calls.ask(queues -> queues.create(request));
+        }
+        if (output.json()) {
+            console.println(ProtoJson.of(answer));
+            return ExitStatus.OK.code();
+        }
+        console.println("created queue " + AclWords.shell(name) + " on " + String.join(", ", request.getTopicsList()));
+        if (!answer.getDeadLetterTopic().isEmpty()) {
+            console.println((answer.getDeadLetterTopicCreated() ? "created" : "using") + " dead-letter topic "
+                    + answer.getDeadLetterTopic());
+        }
+        return ExitStatus.OK.code();
+    }
+
+    CreateQueueRequest request() {
+        List<String> assignments = new ArrayList<>(configs);
+        if (from != null) {
+            assignments.add("share.auto.offset.reset=" + resetPolicy(from));
+        }
+        Map<String, String> all = options.with(assignments);
+        if (noDeadLetterTopic && all.containsKey(QueueConfigOptions.DEAD_LETTER_TOPIC)) {
+            throw CommandFailure.usage(
+                    "--no-dead-letter-topic cannot be combined with the name of a dead-letter topic",
+                    "omit one of them");
+        }
+        return CreateQueueRequest.newBuilder()
+                .setQueue(name)
+                .addAllTopics(topics.stream().distinct().toList())
+                .putAllConfigs(all)
+                .setNoDeadLetterTopic(noDeadLetterTopic)
+                .build();
+    }
+
+    private String resetPolicy(String position) {
+        return switch (position.toLowerCase(Locale.ROOT)) {
+            case "beginning", "start", "earliest" -> "earliest";
+            case "end", "latest" -> "latest";
+            default ->
+                throw CommandFailure.usage(
+                        "--from must be beginning or end, not '" + position + "'",
+                        "create the queue, and move it with varve queue reset " + AclWords.shell(name)
+                                + " --to POSITION");
+        };
+    }
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.queue;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.ConnectionOptions;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.Failures;
+import io.varve.cli.OutputOptions;
+import io.varve.cli.Units;
+import io.varve.cli.records.DeadLetterListing;
+import io.varve.cli.records.Position;
+import io.varve.client.VarveClient;
+import io.varve.proto.AclWords;
+import io.varve.proto.v1.QueueDescription;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
+import io.varve.client.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "dead",
+        description = {
+            "List the dead letters of a queue that have not been redriven.",
+            "Each row shows where the record came from and why it failed, with the beginning of its key and value."
+                    + " JSON has the whole records. Listing changes nothing."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve queue dead mailers", "  varve queue dead mailers --since 1h -n 1k -o json"})
+final class QueueDead implements Callable<Integer> {
+    /** A table is held in memory until its columns are known. */
+    private static final long MAX_ROWS = 100_000;
+
+    private final Console console;
+
+    @Mixin
+    private ConnectionOptions connection = new ConnectionOptions();
+
+    @Mixin
+    private OutputOptions output = new OutputOptions();
+
+    @Parameters(paramLabel = "QUEUE", description = "The name of the queue.")
+    private String name = "";
+
+    @Option(
+            names = "--since",
+            paramLabel = "TIME",
+            converter = SinceOption.class,
+            description = "List only records that died after this time, such as 1h or 2026-01-31T12:00:00Z.")
+    private @Nullable Instant since;
+
+    @Option(names = "--all", description = "Include the dead letters that a redrive has handled or skipped.")
+    private boolean all;
+
+    @Option(
+            names = {"-n", "--num"},
+            paramLabel = "N",
+            defaultValue = "100",
+            converter = Units.Count.class,
+            description = "List at most N dead letters (default: ${DEFAULT-VALUE}).")
+    private long limit;
+
+    QueueDead(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        if (limit > MAX_ROWS && !output.json()) {
+            throw CommandFailure.usage(
+                    "a table has at most " + Units.grouped(MAX_ROWS) + " rows, not " + Units.grouped(limit),
+                    "add -o json");
+        }
+        long listed;
+        try (QueueCalls calls = new QueueCalls(console, connection)) {
+            DeadLetterListing.Request request = new DeadLetterListing.Request(
+                    name,
+                    deadLetterTopic(calls.describe(name)),
+                    since == null ? new Position.Beginning() : new Position.Time(since),
+                    all ? Map.of() : redriven(calls.client()),
+                    limit,
+                    output.json());
+            listed = new DeadLetterListing(console, request).run(connection, calls.client());
+        }
+        if (listed == limit) {
+            console.err().println("note: stopped after " + Units.grouped(limit) + "; raise -n to list more");
+        } else if (listed == 0 && !output.json()) {
+            console.println("queue " + AclWords.shell(name) + " has no dead letters" + (all ? "" : " to redrive")
+                    + (since == null ? "" : " since that time"));
+        }
+        return ExitStatus.OK.code();
+    }
+
+    private String deadLetterTopic(QueueDescription queue) {
+        if (queue.getDeadLetterTopic().isEmpty()) {
+            throw new CommandFailure(
+                    ExitStatus.CONFLICT,
+                    "NO_DEAD_LETTER_TOPIC",
+                    "queue " + AclWords.shell(name) + " has no dead-letter topic, so it discards dead records",
+                    "set one with varve queue alter " + AclWords.shell(name) + " --dead-letter-topic TOPIC");
+        }
+        return queue.getDeadLetterTopic();
+    }
+
+    /** Returns how far redrives have got (Q13). */
+    private Map<TopicPartition, Long> redriven(VarveClient client) {
+        Map<TopicPartition, Long> offsets = new HashMap<>();
+        try {
+            connection
+                    .ask(console, () -> client.admin()
+                            .groups()
+                            .listOffsets(name + ".redrive")
+                            .join())
+                    .forEach((partition, committed) -> offsets.put(partition, committed.offset()));
+        } catch (CompletionException e) {
+            CommandFailure failure = Failures.of(e);
+            if (failure.status() == ExitStatus.DENIED) {
+                console.err().println("note: the list includes redriven dead letters: " + failure.message());
+            } else if (failure.status() != ExitStatus.NOT_FOUND) {
+                throw failure;
+            }
+        }
+        return offsets;
+    }
+}

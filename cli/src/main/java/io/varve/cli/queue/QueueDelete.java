@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.queue;
+
+import io.varve.cli.Confirmation;
+import io.varve.cli.ConnectionOptions;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.ItemFailures;
+import io.varve.cli.OutputOptions;
+import io.varve.cli.ProtoJson;
+import io.varve.proto.AclWords;
+import io.varve.proto.v1.DeleteQueueResult;
+import io.varve.proto.v1.DeleteQueuesRequest;
+import io.varve.proto.v1.DeleteQueuesResponse;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "delete",
+        aliases = "rm",
+        description = {
+            "Delete queues with their configs and their progress.",
+            "A queue that has workers cannot be deleted. Its topics and its dead-letter topic are kept."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve queue delete mailers",
+            "  # Keep the queue, but remove a topic from it.",
+            "  varve queue delete mailers -t newsletters"
+        })
+final class QueueDelete implements Callable<Integer> {
+    private final Console console;
+
+    @Mixin
+    private ConnectionOptions connection = new ConnectionOptions();
+
+    @Mixin
+    private OutputOptions output = new OutputOptions();
+
+    @Mixin
+    private Confirmation confirmation = new Confirmation();
+
+    @Parameters(paramLabel = "QUEUE", arity = "1..*", description = "The names of the queues.")
+    private List<String> names = List.of();
+
+    @Option(
+            names = {"-t", "--topic"},
+            paramLabel = "TOPIC",
+            description = "Delete only the progress in this topic. May be repeated.")
+    private List<String> topics = List.of();
+
+    QueueDelete(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        String part = topics.isEmpty() ? "" : "the progress in " + String.join(", ", topics) + " of ";
+        String plan = "This deletes " + part + (names.size() == 1 ? "the queue " : "the queues ")
+                + names.stream().map(AclWords::shell).collect(Collectors.joining(", "))
+                + ", with all acknowledgements and pending retries.";
+        if (!confirmation.given(console, plan)) {
+            console.println("nothing was done");
+            return ExitStatus.OK.code();
+        }
+        DeleteQueuesRequest request = DeleteQueuesRequest.newBuilder()
+                .addAllQueues(names)
+                .addAllTopics(topics)
+                .build();
+        DeleteQueuesResponse answer;
+        try (QueueCalls calls = new QueueCalls(console, connection)) {
+            answer = calls.ask(queues -> queues.delete(request));
+        }
+        ItemFailures failures = new ItemFailures();
+        for (DeleteQueueResult result : answer.getResultsList()) {
+            if (failures.note(result.hasError(), result.getError()) && !output.json()) {
+                console.println("deleted " + part + AclWords.shell(result.getQueue()));
+            }
+        }
+        if (output.json() && (failures.isEmpty() || names.size() > 1)) {
+            console.println(ProtoJson.of(answer));
+        }
+        return failures.finish(output.json(), console);
+    }
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.queue;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.ConnectionOptions;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.Failures;
+import io.varve.cli.OutputOptions;
+import io.varve.cli.Progress;
+import io.varve.cli.ProtoJson;
+import io.varve.cli.Units;
+import io.varve.proto.v1.RedriveRequest;
+import io.varve.proto.v1.RedriveResponse;
+import java.time.Instant;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "redrive",
+        description = {
+            "Deliver the dead letters of a queue again.",
+            "The original records become available again, with no failures and for this queue only. Without"
+                    + " --execute, the command only counts them. The next redrive continues where this one ends."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  # Count the dead letters, then redrive them.",
+            "  varve queue redrive mailers",
+            "  varve queue redrive mailers --execute",
+            "  varve queue redrive mailers --since 1h --to mails --execute"
+        })
+final class QueueRedrive implements Callable<Integer> {
+    private final Console console;
+
+    @Mixin
+    private ConnectionOptions connection = new ConnectionOptions();
+
+    @Mixin
+    private OutputOptions output = new OutputOptions();
+
+    @Parameters(paramLabel = "QUEUE", description = "The name of the queue.")
+    private String name = "";
+
+    @Option(
+            names = "--since",
+            paramLabel = "TIME",
+            converter = SinceOption.class,
+            description = "Redrive only records that died after this time, such as 1h or 2026-01-31T12:00:00Z. Later"
+                    + " redrives do not return to the older ones.")
+    private @Nullable Instant since;
+
+    @Option(
+            names = "--to",
+            paramLabel = "TOPIC",
+            description = "If retention has deleted an original record, produce its dead letter to this topic, where"
+                    + " every reader sees it (default: skip it).")
+    private String to = "";
+
+    @Option(names = "--execute", description = "Redrive the dead letters (default: only count them).")
+    private boolean execute;
+
+    QueueRedrive(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        RedriveRequest request = RedriveRequest.newBuilder()
+                .setQueue(name)
+                .setSinceMs(since == null ? 0 : Math.max(0, since.toEpochMilli()))
+                .setToTopic(to)
+                .setDryRun(!execute)
+                .build();
+        RedriveResponse total;
+        try (QueueCalls calls = new QueueCalls(console, connection)) {
+            total = all(request, step -> calls.ask(queues -> queues.redrive(step)));
+        }
+        console.print(output.json() ? ProtoJson.of(total) + "\n" : report(total, request));
+        if (!execute && total.getRedriven() + total.getProduced() > 0) {
+            console.err().println("note: nothing was done; add --execute to redrive the dead letters");
+        }
+        return ExitStatus.OK.code();
+    }
+
+    /** Repeats the call until nothing remains, and returns the sum of the responses. */
+    RedriveResponse all(RedriveRequest request, Function<RedriveRequest, RedriveResponse> call) {
+        RedriveResponse total = call.apply(request);
+        long planned = total.getRemaining();
+        try (Progress progress = planned > 0 ? Progress.of(console, total.getDeadLetterTopic(), planned) : Progress.none()) {
+            while (total.getRemaining() > 0) {
+                RedriveResponse step = call.apply(
+                        request.toBuilder().addAllPositions(total.getNextList()).build());
+                total = step.toBuilder()
+                        .setRedriven(total.getRedriven() + step.getRedriven())
+                        .setProduced(total.getProduced() + step.getProduced())
+                        .setGone(total.getGone() + step.getGone())
+                        .setSkipped(total.getSkipped() + step.getSkipped())
+                        .build();
+                progress.stepTo(planned - total.getRemaining());
+            }
+        } catch (CompletionException e) {
+            CommandFailure failure = Failures.of(e);
+            throw request.getDryRun()
+                    ? failure
+                    : failure.withMessage("the redrive stopped after " + deadLetters(total.getRedriven() + total.getProduced())
+                            + ", and can be repeated: " + failure.message());
+        }
+        return total;
+    }
+
+    static String report(RedriveResponse total, RedriveRequest request) {
+        boolean isDone = !request.getDryRun();
+        String skipped = isDone ? "skipped " : "would skip ";
+        StringBuilder text = new StringBuilder((isDone ? "redrove " : "would redrive ")
+                + deadLetters(total.getRedriven()) + " from " + total.getDeadLetterTopic() + "\n");
+        if (total.getProduced() > 0) {
+            text.append((isDone ? "produced " : "would produce ") + deadLetters(total.getProduced())
+                    + " without an original record to " + request.getToTopic() + "\n");
+        }
+        if (total.getGone() > 0) {
+            text.append(skipped + deadLetters(total.getGone()) + " without an original record"
+                    + (isDone ? "" : "; add --to TOPIC to produce the copies") + "\n");
+        }
+        if (total.getSkipped() > 0) {
+            text.append(skipped + deadLetters(total.getSkipped()) + " of other queues"
+                    + (request.getSinceMs() > 0 ? " or from before --since" : "") + "\n");
+        }
+        return text.toString();
+    }
+
+    private static String deadLetters(long count) {
+        return Units.grouped(count) + (count == 1 ? " dead letter" : " dead letters");
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.queue;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.ConnectionOptions;
+import io.varve.cli.Console;
+import io.varve.cli.ItemFailures;
+import io.varve.cli.OutputOptions;
+import io.varve.cli.PartitionName;
+import io.varve.cli.ProtoJson;
+import io.varve.cli.group.ResetPosition;
+import io.varve.proto.AclWords;
+import io.varve.proto.v1.OffsetReset;
+import io.varve.proto.v1.QueueDescription;
+import io.varve.proto.v1.ResetQueueRequest;
+import io.varve.proto.v1.ResetQueueResponse;
+import java.time.Instant;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "reset",
+        aliases = "reset-offsets",
+        description = {
+            "Replay or skip the records of a queue.",
+            "All records before the new position count as done, and all others as never delivered. Without"
+                    + " --execute, the command only shows the new offsets. Stop the queue's workers first."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  # Preview a replay of the last hour, then apply it.",
+            "  varve queue reset mailers --to @-1h",
+            "  varve queue reset mailers --to @-1h --execute",
+            "  # Purge the queue.",
+            "  varve queue reset mailers --to end --execute"
+        })
+final class QueueReset implements Callable<Integer> {
+    private final Console console;
+
+    @Mixin
+    private ConnectionOptions connection = new ConnectionOptions();
+
+    @Mixin
+    private OutputOptions output = new OutputOptions();
+
+    @Parameters(paramLabel = "QUEUE", description = "The name of the queue.")
+    private String name = "";
+
+    @Option(
+            names = {"-t", "--topic"},
+            paramLabel = "TOPIC[:PARTITION]",
+            converter = PartitionName.Converter.class,
+            description = "The topic or partition to reset. May be repeated (default: every topic of the queue).")
+    private List<PartitionName> targets = List.of();
+
+    @Option(
+            names = "--to",
+            required = true,
+            paramLabel = "POSITION",
+            description = "The new position: beginning, end, an offset, a time (@2026-01-31T12:00:00Z, @2026-01-31"
+                    + " in UTC, or @-1h), or a shift from the first unfinished record (+100 or -100).")
+    private String to = "";
+
+    @Option(names = "--execute", description = "Apply the reset (default: only show it).")
+    private boolean execute;
+
+    QueueReset(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        OffsetReset position;
+        try {
+            position = ResetPosition.parse(to, Instant.now()).build();
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()), "see varve queue reset --help");
+        }
+        ResetQueueRequest.Builder request =
+                ResetQueueRequest.newBuilder().setQueue(name).setDryRun(!execute);
+        try (QueueCalls calls = new QueueCalls(console, connection)) {
+            for (PartitionName target : targets.isEmpty() ? topics(calls.describe(name)) : targets) {
+                OffsetReset.Builder one = position.toBuilder().setTopic(target.topic());
+                target.partition().ifPresent(one::setPartition);
+                request.addResets(one);
+            }
+            return show(calls.ask(queues -> queues.reset(request.build())));
+        }
+    }
+
+    private List<PartitionName> topics(QueueDescription queue) {
+        if (queue.getPartitionsCount() == 0) {
+            throw CommandFailure.usage(
+                    "queue " + AclWords.shell(name) + " has not read any topic yet",
+                    "name a topic: varve queue reset " + AclWords.shell(name) + " -t TOPIC --to " + AclWords.shell(to));
+        }
+        return queue.getPartitionsList().stream()
+                .map(partition -> new PartitionName(partition.getTopic(), OptionalInt.empty()))
+                .distinct()
+                .toList();
+    }
+
+    private int show(ResetQueueResponse answer) {
+        ItemFailures failures = new ItemFailures();
+        String table = ResetPosition.table(answer.getResultsList(), execute, failures);
+        console.print(output.json() ? ProtoJson.of(answer) + "\n" : table);
+        if (!execute && !table.isEmpty()) {
+            console.err()
+                    .println(
+                            answer.getWorkers() > 0
+                                    ? "note: nothing was done, and the queue cannot be reset while it has workers: stop"
+                                            + " them first"
+                                    : "note: nothing was done; add --execute to reset the queue");
+        }
+        return failures.finish(output.json(), console);
+    }
+}

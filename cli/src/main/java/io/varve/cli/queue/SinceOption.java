@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.queue;
+
+import io.varve.cli.records.Position;
+import java.time.Instant;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/** Reads a time in the past: a duration before now, or a date as {@code --from} takes it. Stateless. */
+final class SinceOption implements ITypeConverter<Instant> {
+    @Override
+    public Instant convert(String value) {
+        Instant now = Instant.now();
+        return Position.parseTime(value, now)
+                .or(() -> Position.parseTime("-" + value.strip(), now))
+                .orElseThrow(() -> new TypeConversionException(
+                        "'" + value + "' is not a time: write 1h for an hour ago, 2026-01-31T12:00:00Z or 2026-01-31"));
+    }
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.records;
+
+import io.varve.cli.ConnectionOptions;
+import io.varve.cli.Console;
+import io.varve.cli.Table;
+import io.varve.client.ConsumerRecord;
+import io.varve.client.Header;
+import io.varve.client.Isolation;
+import io.varve.client.TopicPartition;
+import io.varve.client.VarveClient;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Prints the dead letters of one queue, which may share its dead-letter topic with others. Confined to one thread. */
+public final class DeadLetterListing {
+    private static final String HEADER_PREFIX = "varve.dlq.";
+    private static final int CELL_CHARACTERS = 40;
+    private static final int REASON_CHARACTERS = 80;
+
+    /**
+     * What the command line asks for.
+     *
+     * @param skipped the offsets below which nothing is listed
+     */
+    public record Request(
+            String queue, String topic, Position from, Map<TopicPartition, Long> skipped, long limit, boolean json) {}
+
+    private final Console console;
+    private final Request request;
+    private final Table table = new Table("DIED", "PARTITION", ">OFFSET", ">DELIVERIES", "REASON", "KEY", "VALUE");
+    private long listed;
+
+    public DeadLetterListing(Console console, Request request) {
+        this.console = console;
+        this.request = request;
+    }
+
+    /** Returns the number of dead letters that were listed. */
+    public long run(ConnectionOptions connection, VarveClient client) throws IOException {
+        ReadPlan.Request all = new ReadPlan.Request(
+                List.of(request.topic()),
+                List.of(),
+                request.from(),
+                new Position.End(),
+                false,
+                new LogBounds.View(Isolation.READ_UNCOMMITTED, false));
+        ReadPlan plan = withoutSkipped(connection.ask(console, () -> ReadPlan.make(client, all)));
+        new Reading(console, plan, printer(), request.limit(), () -> connection.waitFor("the dead letters", console))
+                .run(client);
+        return listed;
+    }
+
+    private ReadPlan withoutSkipped(ReadPlan plan) {
+        Map<TopicPartition, ReadPlan.Range> ranges = new LinkedHashMap<>();
+        plan.ranges().forEach((partition, range) -> {
+            long begin = Math.max(range.begin(), request.skipped().getOrDefault(partition, 0L));
+            if (begin < range.end()) {
+                ranges.put(partition, new ReadPlan.Range(begin, range.end(), range.endSoFar(), range.log()));
+            }
+        });
+        return new ReadPlan(ranges, List.of(), false, plan.isolation());
+    }
+
+    RecordPrinter printer() throws IOException {
+        RecordPrinter json = request.json() ? JsonPrinter.array(console.out()) : null;
+        return new RecordPrinter() {
+            @Override
+            public boolean wants(ConsumerRecord<byte[], byte[]> record) {
+                return request.queue().equals(text(header(record, "group")));
+            }
+
+            @Override
+            public void print(ReadRecord from) throws IOException {
+                listed++;
+                if (json != null) {
+                    json.print(from);
+                } else {
+                    addRow(from.record());
+                }
+            }
+
+            @Override
+            public void end() throws IOException {
+                if (json != null) {
+                    json.end();
+                } else if (listed > 0) {
+                    console.print(table.render());
+                }
+            }
+        };
+    }
+
+    private void addRow(ConsumerRecord<byte[], byte[]> record) {
+        table.row(
+                RecordFormat.rfc3339(record.timestampMs()),
+                cell(header(record, "topic"), 249) + ":" + cell(header(record, "partition"), CELL_CHARACTERS),
+                cell(header(record, "offset"), CELL_CHARACTERS),
+                cell(header(record, "attempts"), CELL_CHARACTERS),
+                cell(header(record, "message"), REASON_CHARACTERS),
+                cell(record.key(), CELL_CHARACTERS),
+                cell(record.value(), CELL_CHARACTERS));
+    }
+
+    /** The last header of a name counts, because a record that died before carries its earlier ones. */
+    private static byte @Nullable [] header(ConsumerRecord<byte[], byte[]> record, String name) {
+        byte[] found = null;
+        for (Header header : record.headers()) {
+            if (header.key().equals(HEADER_PREFIX + name)) {
+                found = header.value();
+            }
+        }
+        return found;
+    }
+
+    private static String text(byte @Nullable [] bytes) {
+        return bytes == null ? "" : new String(bytes, StandardCharsets.UTF_8);
+    }
+
+    /** Producers and workers choose these bytes, so characters that a terminal would act on are shown as escapes. */
+    private static String cell(byte @Nullable [] bytes, int maxCharacters) {
+        String text = text(bytes);
+        StringBuilder cell = new StringBuilder();
+        text.codePoints().limit(maxCharacters).forEach(c -> {
+            if (Character.isISOControl(c) || Character.getType(c) == Character.FORMAT) {
+                cell.append(c == '\n' ? "\\n" : c == '\t' ? "\\t" : "\\" + "u%04x".formatted(c));
+            } else {
+                cell.appendCodePoint(c);
+            }
+        });
+        boolean isCut = text.codePointCount(0, text.length()) > maxCharacters;
+        return Table.orDash(cell + (isCut ? "..." : ""));
+    }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.records;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.Units;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code produce} that postpone the delivery by queues. Confined to the thread of the command. */
+final class DelayOptions {
+    @Option(
+            names = "--delay",
+            paramLabel = "TIME",
+            converter = Units.Time.class,
+            description = "Have queues deliver each record this long after it is sent, such as 30s or 2h. The topic"
+                    + " needs delayed.delivery=true. Consumer groups see the record at once.")
+    private @Nullable Duration delay;
+
+    @Option(
+            names = "--deliver-at",
+            paramLabel = "DATE",
+            description = "Like --delay, but at this time: 2026-01-31T12:00:00Z, 2026-01-31 (UTC), or a Unix time.")
+    private @Nullable String deliverAt;
+
+    /** Returns the source of each record's due time, or null if the records are not delayed. */
+    @Nullable
+    Supplier<Instant> dueTimes() {
+        Duration after = delay;
+        if (after != null && deliverAt != null) {
+            throw CommandFailure.usage("--delay cannot be combined with --deliver-at", "omit one of them");
+        }
+        if (after != null) {
+            return () -> Instant.now().plus(after);
+        }
+        if (deliverAt == null) {
+            return null;
+        }
+        Instant at = Position.parseTime(deliverAt, Instant.now())
+                .orElseThrow(() -> CommandFailure.usage(
+                        "'" + deliverAt + "' is not a date: write 2026-01-31T12:00:00Z, 2026-01-31 (UTC) or a Unix time",
+                        "for a time from now, use --delay 10m"));
+        return () -> at;
+    }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.records;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.Console;
+import io.varve.cli.Interruption;
+import io.varve.cli.records.QueueWork.Decision;
+import io.varve.client.Delivery;
+import io.varve.client.DeliveryHandler;
+import io.varve.client.Subscription;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Runs a shell command for each record of a queue, and settles the record by its exit code. Thread-safe. */
+final class QueueExec {
+    /** EX_DATAERR of sysexits.h: the input is wrong, so another attempt would fail too. */
+    static final int REJECTING_EXIT_CODE = 65;
+
+    private static final long POLL_MILLIS = 250;
+
+    /** How long running commands may continue after a signal. */
+    private static final Duration GRACE = Duration.ofSeconds(10);
+
+    private static final Duration FAREWELL = GRACE.plusSeconds(10);
+
+    private final Console console;
+    private final RecordProcess command;
+    private final QueueWork work;
+    private final int threads;
+
+    /** The records that the handler threads have asked for; an idle thread asks for one. */
+    private final AtomicLong requested;
+
+    private final AtomicLong started = new AtomicLong();
+    private final AtomicLong finished = new AtomicLong();
+    private final AtomicBoolean hasRun = new AtomicBoolean();
+    private final CountDownLatch stop = new CountDownLatch(1);
+    private final CountDownLatch paused = new CountDownLatch(1);
+    private volatile @Nullable CommandFailure unusable; // volatile: set by a handler thread
+
+    QueueExec(Console console, RecordProcess command, QueueWork work, int concurrency) {
+        this.console = console;
+        this.command = command;
+        this.work = work;
+        this.threads = (int) Math.min(concurrency, work.limit());
+        this.requested = new AtomicLong(threads);
+    }
+
+    /** @param worker starts a worker with this many threads, which requests records only for idle ones */
+    void run(BiFunction<Integer, DeliveryHandler<byte[], byte[]>, Subscription> worker) throws InterruptedException {
+        try (Interruption interruption = Interruption.stopsBy(stop::countDown, FAREWELL)) {
+            Subscription subscription = worker.apply(threads, this::handle);
+            try (subscription) {
+                try {
+                    awaitEnd(subscription);
+                } finally {
+                    subscription.pause();
+                    paused.countDown();
+                    awaitCommands(subscription);
+                }
+                work.awaitConfirmations();
+            }
+            subscription.ended().join();
+            work.report();
+        }
+        CommandFailure failure = unusable;
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    private void awaitEnd(Subscription subscription) throws InterruptedException {
+        long before = 0;
+        while (!stop.await(POLL_MILLIS, TimeUnit.MILLISECONDS)
+                && !subscription.ended().isDone()
+                && finished.get() < work.limit()) {
+            boolean wasIdle = started.get() == before;
+            if (wasIdle && work.isFinished() && started.get() == before) {
+                return;
+            }
+            before = finished.get();
+        }
+    }
+
+    /** Commands run to their end, unless a signal has come and the grace period is over. */
+    private void awaitCommands(Subscription subscription) {
+        while (!subscription.ended().isDone() && !subscription.drain(GRACE)) {
+            if (stop.getCount() == 0) {
+                break;
+            }
+        }
+        command.terminateAll();
+    }
+
+    private void handle(Delivery<byte[], byte[]> delivery) throws InterruptedException {
+        started.incrementAndGet();
+        try {
+            settle(delivery, command.run(work.queue(), delivery));
+        } catch (IOException e) {
+            release(delivery, "the command could not be started: " + e.getMessage());
+        } finally {
+            finished.incrementAndGet();
+        }
+        // Returning asks for another record, which would exceed the limit.
+        if (requested.incrementAndGet() > work.limit() || stop.getCount() == 0) {
+            paused.await();
+        }
+    }
+
+    private void settle(Delivery<byte[], byte[]> delivery, int exitCode) {
+        String reason = "the command exited with code " + exitCode;
+        if (exitCode == 0) {
+            work.track(delivery, Decision.ACCEPTED, delivery.ack());
+        } else if (exitCode == REJECTING_EXIT_CODE) {
+            note("rejected", delivery, reason);
+            work.track(delivery, Decision.REJECTED, delivery.reject(reason));
+        } else {
+            release(delivery, reason);
+        }
+        // A mistyped command would otherwise use up the deliveries of every record in the queue.
+        if (!RecordProcess.isShellFailure(exitCode)) {
+            hasRun.set(true);
+        } else if (!hasRun.get()) {
+            unusable = CommandFailure.usage(
+                    "the shell cannot run the command of --exec (exit code " + exitCode + ")",
+                    "check that the program exists and is executable");
+            stop.countDown();
+        }
+    }
+
+    private void release(Delivery<byte[], byte[]> delivery, String reason) {
+        note("released", delivery, reason);
+        work.track(delivery, Decision.RELEASED, delivery.release(reason));
+    }
+
+    private void note(String decision, Delivery<byte[], byte[]> delivery, String reason) {
+        console.err()
+                .println("note: " + decision + " " + QueueWork.name(delivery.record()) + " in delivery "
+                        + delivery.deliveryCount() + ": " + reason);
+    }
+}

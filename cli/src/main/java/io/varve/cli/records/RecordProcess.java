@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.records;
+
+import io.varve.client.ConsumerRecord;
+import io.varve.client.Delivery;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * A shell command that processes one record in each run. The record reaches it through standard input and the environment, and never through the
+ * command line. It shares the output streams of this process. Thread-safe.
+ */
+final class RecordProcess {
+    private static final String PREFIX = "VARVE_RECORD_";
+
+    private final String command;
+    private final Set<Process> running = ConcurrentHashMap.newKeySet();
+
+    RecordProcess(String command) {
+        this.command = command;
+    }
+
+    /** Returns whether this is how a shell reports a program that is missing or not executable. */
+    static boolean isShellFailure(int exitCode) {
+        return exitCode == 126 || exitCode == 127;
+    }
+
+    /** Returns the exit code. */
+    int run(String queue, Delivery<byte[], byte[]> delivery) throws IOException, InterruptedException {
+        ProcessBuilder builder = new ProcessBuilder("/bin/sh", "-c", command)
+                .redirectOutput(ProcessBuilder.Redirect.INHERIT)
+                .redirectError(ProcessBuilder.Redirect.INHERIT);
+        describe(queue, delivery, builder.environment());
+        Process process = builder.start();
+        running.add(process);
+        try {
+            byte[] value = delivery.record().value();
+            try (OutputStream in = process.getOutputStream()) {
+                in.write(value == null ? new byte[0] : value);
+            } catch (IOException e) {
+                // A command need not read its input; its exit code decides.
+            }
+            return process.waitFor();
+        } finally {
+            running.remove(process);
+            terminate(process);
+        }
+    }
+
+    /** Sends SIGTERM to the commands that are still running, and to their children. */
+    void terminateAll() {
+        running.forEach(RecordProcess::terminate);
+    }
+
+    private static void terminate(Process process) {
+        if (process.isAlive()) {
+            // The shell ends first, or it would continue with its next command.
+            var children = process.descendants().toList();
+            process.toHandle().destroy();
+            children.forEach(ProcessHandle::destroy);
+        }
+    }
+
+    private static void describe(String queue, Delivery<byte[], byte[]> delivery, Map<String, String> environment) {
+        ConsumerRecord<byte[], byte[]> record = delivery.record();
+        // This process may itself run for a record, whose key must not show through.
+        environment.keySet().removeIf(name -> name.startsWith(PREFIX));
+        environment.put(PREFIX + "QUEUE", queue);
+        environment.put(PREFIX + "TOPIC", record.topic());
+        environment.put(PREFIX + "PARTITION", Integer.toString(record.partition()));
+        environment.put(PREFIX + "OFFSET", Long.toString(record.offset()));
+        environment.put(PREFIX + "TIMESTAMP", Long.toString(record.timestampMs()));
+        environment.put(PREFIX + "DELIVERY_COUNT", Integer.toString(delivery.deliveryCount()));
+        byte[] key = record.key();
+        if (key != null) {
+            environment.put(PREFIX + "KEY_BASE64", Base64.getEncoder().encodeToString(key));
+            String text = new String(key, StandardCharsets.UTF_8);
+            if (text.indexOf('\0') < 0 && Arrays.equals(key, text.getBytes(StandardCharsets.UTF_8))) {
+                environment.put(PREFIX + "KEY", text);
+            }
+        }
+    }
+}

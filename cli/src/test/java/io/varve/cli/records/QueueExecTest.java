@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.records;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.varve.cli.Console;
+import io.varve.client.DeliveryHandler;
+import io.varve.client.Subscription;
+import io.varve.client.SubscriptionStats;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+class QueueExecTest {
+    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+
+    @Test
+    void shouldSettleEachRecordByTheExitCodeOfItsCommand() throws InterruptedException {
+        List<FakeDelivery> all = FakeDelivery.of("0", "65", "1", "127", "0");
+
+        run("exit $(cat)", all, Long.MAX_VALUE, 1);
+
+        assertThat(FakeDelivery.decisions(all))
+                .containsExactly(
+                        "accept",
+                        "reject: the command exited with code 65",
+                        "release: the command exited with code 1",
+                        "release: the command exited with code 127",
+                        "accept");
+        assertThat(err.toString(StandardCharsets.UTF_8)).endsWith("2 accepted, 2 released, 1 rejected\n");
+    }
+
+    @Test
+    void shouldStartNoMoreCommandsThanTheLimit() throws InterruptedException {
+        List<FakeDelivery> all = FakeDelivery.of("a", "b", "c", "d", "e", "f", "g", "h");
+
+        run("true", all, 5, 3);
+
+        assertThat(FakeDelivery.decisions(all).subList(0, 5)).containsOnly("accept");
+        assertThat(FakeDelivery.decisions(all).subList(5, 8)).containsOnly("none");
+    }
+
+    @Test
+    void shouldStopAtOnceIfTheShellCannotRunTheCommand() {
+        List<FakeDelivery> all = FakeDelivery.of("a", "b");
+
+        assertThatThrownBy(() -> run("./no-such-program 2>/dev/null", all, Long.MAX_VALUE, 1))
+                .hasMessageContaining("the shell cannot run the command of --exec");
+
+        assertThat(FakeDelivery.decisions(all)).containsExactly("release: the command exited with code 127", "none");
+    }
+
+    @Test
+    void shouldPassARecordAsDataAndNeverAsPartOfTheCommand(@TempDir Path directory) throws Exception {
+        Path file = directory.resolve("seen");
+        RecordProcess command = new RecordProcess("{ env | grep ^VARVE_RECORD_ | LC_ALL=C sort; cat; } > " + file);
+        byte[] key = "$(exit 1); 'k'".getBytes(StandardCharsets.UTF_8);
+
+        assertThat(command.run("mailers", new FakeDelivery(7, key, "a\nb", CompletableFuture.allOf())))
+                .isZero();
+        assertThat(file).hasContent("""
+                VARVE_RECORD_DELIVERY_COUNT=3
+                VARVE_RECORD_KEY=$(exit 1); 'k'
+                VARVE_RECORD_KEY_BASE64=JChleGl0IDEpOyAnayc=
+                VARVE_RECORD_OFFSET=7
+                VARVE_RECORD_PARTITION=2
+                VARVE_RECORD_QUEUE=mailers
+                VARVE_RECORD_TIMESTAMP=1000
+                VARVE_RECORD_TOPIC=mails
+                a
+                b""");
+
+        command.run("mailers", new FakeDelivery(7, new byte[] {1, 0}, "", CompletableFuture.allOf()));
+        assertThat(file).content().contains("KEY_BASE64=AQA=").doesNotContain("KEY=");
+    }
+
+    @Test
+    void shouldNotRequireACommandToReadALargeValue() throws Exception {
+        FakeDelivery large = FakeDelivery.of("x".repeat(1 << 20)).get(0);
+
+        assertThat(new RecordProcess("exit 4").run("mailers", large)).isEqualTo(4);
+    }
+
+    private void run(String command, List<FakeDelivery> all, long limit, int concurrency) throws InterruptedException {
+        Console console = new Console(
+                InputStream.nullInputStream(),
+                OutputStream.nullOutputStream(),
+                new PrintStream(err, true, StandardCharsets.UTF_8),
+                "",
+                Map.of());
+        QueueWork work = new QueueWork(
+                console,
+                "mailers",
+                List.of("mails"),
+                limit,
+                () -> !FakeDelivery.decisions(all).contains("none"));
+        new QueueExec(console, new RecordProcess(command), work, concurrency)
+                .run((threads, handler) -> new Threads(all, threads, handler));
+    }
+
+    /** Each thread takes the next record as soon as its handler returns. */
+    private static final class Threads implements Subscription {
+        private final Deque<FakeDelivery> waiting;
+        private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+        private final CompletableFuture<Void> ended;
+
+        Threads(List<FakeDelivery> all, int threads, DeliveryHandler<byte[], byte[]> handler) {
+            waiting = new ConcurrentLinkedDeque<>(all);
+            ExecutorService pool = Executors.newFixedThreadPool(threads);
+            List<CompletableFuture<?>> parts = new ArrayList<>(List.of(closed));
+            for (int i = 0; i < threads; i++) {
+                parts.add(CompletableFuture.runAsync(() -> work(handler), pool));
+            }
+            pool.shutdown();
+            ended = CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new));
+        }
+
+        private void work(DeliveryHandler<byte[], byte[]> handler) {
+            try {
+                for (FakeDelivery next = waiting.poll(); next != null; next = waiting.poll()) {
+                    handler.onDelivery(next);
+                }
+            } catch (Exception e) {
+                throw new CompletionException(e);
+            }
+        }
+
+        @Override
+        public void pause() {
+            waiting.clear();
+        }
+
+        @Override
+        public void resume() {
+            throw new AssertionError("the command never resumes");
+        }
+
+        @Override
+        public boolean drain(Duration timeout) {
+            close();
+            return true;
+        }
+
+        @Override
+        public SubscriptionStats stats() {
+            throw new AssertionError("the command counts for itself");
+        }
+
+        @Override
+        public CompletableFuture<Void> ended() {
+            return ended;
+        }
+
+        @Override
+        public void close() {
+            closed.complete(true);
+            ended.join();
+        }
+    }
+}
