@@ -59,6 +59,8 @@ public final class ConsoleCalls implements AutoCloseable {
             "DescribePartition",
             "ListGroups",
             "DescribeGroups",
+            "ListQueues",
+            "DescribeQueues",
             "ListTransactions",
             "DescribeTransactions",
             "ListOffsets",

@@ -6,13 +6,14 @@ import { time } from "./format.js";
 import { groupPage, groupsPage } from "./groups.js";
 import { address, failure, field, form, quiet } from "./parts.js";
 import { h, render } from "./preact.js";
+import { queuePage, queuesPage } from "./queues.js";
 import { recordsPage } from "./records.js";
 import { partitionPage, topicPage, topicsPage } from "./topics.js";
 import { sample } from "./traffic.js";
 import { transactionPage, transactionsPage } from "./transactions.js";
 
 const REFRESH_MILLIS = 2000;
-const TABS = { cluster: "Cluster", topics: "Topics", groups: "Groups", transactions: "Transactions" };
+const TABS = { cluster: "Cluster", topics: "Topics", groups: "Groups", queues: "Queues", transactions: "Transactions" };
 const PAGES = {
   cluster: { tab: "cluster", load: clusterPage, title: () => "Cluster" },
   node: { tab: "cluster", load: nodePage, title: ({ id }) => `Node ${id}` },
@@ -22,6 +23,8 @@ const PAGES = {
   records: { tab: "topics", load: recordsPage, title: ({ topic }) => `Records of ${topic}` },
   groups: { tab: "groups", load: groupsPage, title: () => "Groups" },
   group: { tab: "groups", load: groupPage, title: ({ group }) => `Group ${group}` },
+  queues: { tab: "queues", load: queuesPage, title: () => "Queues" },
+  queue: { tab: "queues", load: queuePage, title: ({ queue }) => `Queue ${queue}` },
   transactions: { tab: "transactions", load: transactionsPage, title: () => "Transactions" },
   transaction: { tab: "transactions", load: transactionPage, title: ({ id }) => `Transaction ${id}` },
 };

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+// The pages of all queues, and of one.
+import { attempt, call, only } from "./api.js";
+import { count, decoded, duration, sum, time } from "./format.js";
+import {
+  facts,
+  failure,
+  filterForm,
+  link,
+  matches,
+  nothing,
+  paged,
+  partitionLink,
+  quiet,
+  section,
+  state,
+  table,
+  why,
+} from "./parts.js";
+import { Component, h } from "./preact.js";
+import { Search } from "./search.js";
+
+const SHOWN_LOCKS = 10;
+const SHOWN_CHARACTERS = 80;
+const STALLS = {
+  QUEUE_STALL_OPENING: "loading its state",
+  QUEUE_STALL_LOCK_LIMIT: "stalled at the lock limit",
+  QUEUE_STALL_PENDING_LIMIT: "stalled at queue.max.pending",
+  QUEUE_STALL_NODE_LIMIT: "stalled at the node's memory limit",
+};
+
+const describe = async (queues, skipAge) =>
+  queues.length ? (await call("DescribeQueues", { queues, skipAge })).queues : [];
+const records = (name) => (part) => Number(part.records?.[name] ?? 0);
+const WAITING = { "#Locked": "acquired", "#Delayed": "delayed", "#Blocked": "blocked", "#Dead": "dead" };
+/** The records that the queue has not read yet are ready too. */
+const ready = (part) =>
+  part.lag < 0 ? -1 : Math.max(0, part.lag - sum(Object.values(WAITING).map((name) => records(name)(part))));
+const total = (queue, number) => count(queue.error ? -1 : sum(queue.partitions.map(number)));
+const most = (queue, name, least) => queue.partitions.reduce((all, part) => Math.max(all, part[name]), least);
+const backlog = (queue) => total(queue, (part) => part.lag);
+const topicLink = (topic) => (topic ? link(topic, "topic", { topic }) : "none");
+const recordLink = (text, { topic, partition }, at) => link(text, "records", { topic, partition, from: "offset", at });
+
+function partitionsState(partitions) {
+  const failed = partitions.find((part) => part.error);
+  const stalled = partitions.find((part) => STALLS[part.stall]);
+  if (failed) return state("bad", failed.error.message);
+  if (stalled) {
+    const at = stalled.stallKeyOffset;
+    return [
+      state("warn", STALLS[stalled.stall]),
+      at >= 0 && [" behind the key of ", recordLink(`offset ${count(at)}`, stalled, at)],
+    ];
+  }
+  if (partitions.some((part) => part.workers > 0)) return state("good", "active");
+  return partitions.some((part) => part.lag > 0) ? state("warn", "no workers") : state("good", "empty");
+}
+
+const queueState = (queue) => (queue.error ? state("bad", queue.error.message) : partitionsState(queue.partitions));
+
+export async function queuesPage(query) {
+  const { queues, errors } = await call("ListQueues");
+  if (queues.length + errors.length === 0)
+    return nothing("There are no queues that you may see. Create one:", "varve queue create my-queue greetings");
+  const names = queues.map((one) => one.queue).filter((name) => matches(name, query));
+  const { rows, pager } = paged(names, "queues", query);
+  return [
+    filterForm("queues", query),
+    errors.map(failure),
+    rows.length === 0
+      ? nothing("No queue matches the filter.")
+      : table("Queues", await describe(rows, true), {
+          Queue: ({ queue }) => link(queue, "queue", { queue }),
+          "#Backlog": backlog,
+          State: queueState,
+          "#Workers": (queue) => count(most(queue, "workers", 0)),
+          "Dead-letter topic": (queue) => topicLink(queue.deadLetterTopic),
+        }),
+    pager,
+  ];
+}
+
+function oldestLocks(queue) {
+  const locks = queue.partitions
+    .flatMap(({ topic, partition, oldestLocks }) => oldestLocks.map((lock) => ({ topic, partition, ...lock })))
+    .sort((a, b) => a.remainingMs - b.remainingMs)
+    .slice(0, SHOWN_LOCKS);
+  const offsets = ({ firstOffset, lastOffset }) =>
+    firstOffset === lastOffset ? count(firstOffset) : `${count(firstOffset)} to ${count(lastOffset)}`;
+  return (
+    locks.length > 0 &&
+    section(
+      "Oldest locks",
+      table("Oldest locks", locks, {
+        Partition: partitionLink,
+        Offsets: (lock) => recordLink(offsets(lock), lock, lock.firstOffset),
+        "#Delivery": (lock) => count(lock.deliveryCount),
+        "#Expires in": (lock) => duration(Math.max(0, lock.remainingMs)),
+      }),
+    )
+  );
+}
+
+const text = (base64) => (base64 ? decoded(base64).text : "");
+const start = (all) => (all.length > SHOWN_CHARACTERS ? `${all.slice(0, SHOWN_CHARACTERS)}…` : all);
+
+function deadLetter(record) {
+  // A record that died before also has its earlier headers.
+  const header = (name) => text(record.headers.findLast(({ key }) => key === `varve.dlq.${name}`)?.value);
+  return {
+    died: record.timestampMs,
+    queue: header("group"),
+    topic: header("topic"),
+    partition: header("partition"),
+    offset: header("offset"),
+    deliveries: start(header("attempts")),
+    reason: start(header("message")),
+    value: start(text(record.value)),
+  };
+}
+
+/** Reads the newest page of the dead-letter topic when it appears, and then only on request. */
+class DeadLetters extends Component {
+  componentDidMount() {
+    this.read();
+  }
+
+  async read() {
+    try {
+      const search = await Search.open({ topic: this.props.topic });
+      const letters = (await search.page(() => {})).map(deadLetter).filter((one) => one.queue === this.props.queue);
+      this.setState({ letters, hasMore: search.hasMore, error: search.setback ?? search.errors[0] });
+    } catch (error) {
+      this.setState({ error });
+    }
+  }
+
+  render({ topic }, { letters, hasMore, error }) {
+    return [
+      h(
+        "p",
+        { class: "row" },
+        h("button", { type: "button", onClick: () => this.read() }, "Read again"),
+        link(`Browse ${topic}`, "records", { topic }),
+      ),
+      error && failure(error),
+      !letters && !error && quiet("Loading…"),
+      letters?.length === 0 &&
+        !error &&
+        nothing(hasMore ? `The newest records of ${topic} belong to other queues.` : "There are no dead letters."),
+      letters?.length > 0 &&
+        table("Newest dead letters", letters, {
+          Died: (one) => time(one.died),
+          Original: (one) => recordLink(start(`${one.topic}:${one.partition}, offset ${one.offset}`), one, one.offset),
+          "#Deliveries": (one) => one.deliveries,
+          Reason: (one) => one.reason,
+          Value: (one) => one.value,
+        }),
+    ];
+  }
+}
+
+export async function queuePage(query) {
+  const [described, explained] = await Promise.all([
+    describe([query.queue], false),
+    attempt("Explain", { group: query.queue }),
+  ]);
+  const queue = only(described);
+  const topic = queue.deadLetterTopic;
+  const { rows, pager } = paged(queue.partitions, "queue", query);
+  const waiting = Object.entries(WAITING);
+  return [
+    facts({
+      State: queueState(queue),
+      Backlog: backlog(queue),
+      Oldest: duration(most(queue, "oldestAgeMs", -1)),
+      Workers: count(most(queue, "workers", 0)),
+      Ready: total(queue, ready),
+      ...Object.fromEntries(waiting.map(([heading, name]) => [heading.slice(1), total(queue, records(name))])),
+      "Dead-letter topic": topicLink(topic),
+    }),
+    why(explained),
+    section(
+      "Partitions",
+      table("Partitions", rows, {
+        Partition: partitionLink,
+        State: (part) => partitionsState([part]),
+        "#Ready": (part) => count(ready(part)),
+        ...Object.fromEntries(waiting.map(([heading, name]) => [heading, (part) => count(records(name)(part))])),
+        "#Oldest": (part) => duration(part.oldestAgeMs),
+        "#Workers": (part) => count(part.workers),
+      }),
+      pager,
+    ),
+    oldestLocks(queue),
+    topic &&
+      section("Newest dead letters", h(DeadLetters, { key: `${topic} ${queue.queue}`, topic, queue: queue.queue })),
+  ];
+}
