@@ -4,10 +4,12 @@ package io.varve.it.console;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.client.NewQueue;
 import io.varve.client.NewTopic;
 import io.varve.client.ProducerRecord;
 import io.varve.client.Serde;
 import io.varve.client.TopicPartition;
+import io.varve.client.VarveClient;
 import io.varve.it.load.Shop;
 import io.varve.testkit.VarveCluster;
 import io.varve.testkit.VarveServer;
@@ -15,6 +17,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URLEncoder;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +38,7 @@ class ConsoleIT {
             browser.open(nodes.http(1).toString()).sees("● healthy", "3 of 3", "No topics yet");
             browser.looksRight("empty");
             browser.press("Transactions").sees("There are no open transactions");
+            browser.press("Queues").sees("There are no queues");
             try (Shop shop = new Shop(nodes.client())) {
                 browser.press("Groups").sees("billing", "stable", "audit");
                 browser.looksRight("groups");
@@ -126,6 +130,43 @@ class ConsoleIT {
                         .as(time)
                         .isEqualTo("" + noon);
             }
+        }
+    }
+
+    @Test
+    void shouldShowTheBacklogTheLocksAndTheDeadLettersOfAQueue(VarveServer nodes) throws IOException {
+        VarveClient client = nodes.client();
+        client.admin().createTopic(NewTopic.of("mails", 1)).join();
+        client.admin()
+                .queues()
+                .create(NewQueue.of("mailers", "mails")
+                        .config("share.record.lock.duration.ms", "600000")
+                        .config("share.partition.max.record.locks", "1"))
+                .join();
+        try (var producer = client.producer(Serde.string(), Serde.string()).build()) {
+            List.of(MARKUP, "busy", "slow", "next").forEach(to -> producer.sendSync(ProducerRecord.of("mails", to)));
+        }
+        Duration wait = Duration.ofSeconds(90);
+        try (Browser browser = new Browser();
+                var worker =
+                        client.queueConsumer().group("mailers").topics("mails").build()) {
+            browser.open(nodes.http(1) + "#queues").sees("mailers 4 ▲ no workers 0 dlq.mailers");
+            worker.receive(1, wait).get(0).reject("why " + MARKUP).join();
+            worker.receive(1, wait).get(0).retryAfter(Duration.ofHours(1)).join();
+            assertThat(worker.receive(1, wait)).hasSize(1);
+            browser.sees("mailers 3 ▲ stalled at the lock limit 1");
+            browser.looksRight("queues");
+
+            browser.press("mailers")
+                    .sees(
+                            "Workers 1 Ready 1 Locked 1 Delayed 1 Blocked 0 Dead 0",
+                            "Expires in mails:0 2 1",
+                            "mails:0, offset 0 1 why " + MARKUP + " " + MARKUP);
+
+            assertThat(browser.script("return document.querySelectorAll('main img, main b').length"))
+                    .isEqualTo("0");
+            browser.looksRight("queue");
+            browser.open(nodes.http(1) + "#queue?queue=typo").sees("there is no queue typo");
         }
     }
 

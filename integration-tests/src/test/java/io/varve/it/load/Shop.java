@@ -19,12 +19,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Something to look at: three topics, orders that keep coming, a group that keeps up and one that has stopped. */
+/** Something to look at: three topics, orders that keep coming, a group that keeps up, one that has stopped, and a queue. */
 public final class Shop implements AutoCloseable {
     private final ScheduledExecutorService customers = Executors.newSingleThreadScheduledExecutor();
     private final Random random = new Random(7);
 
-    /** Its producer and its reader end with the client. */
+    /** Its producer and its readers end with the client. */
     public Shop(VarveClient client) {
         client.admin()
                 .createTopics(List.of(
@@ -36,7 +36,9 @@ public final class Shop implements AutoCloseable {
         var unused = customers.scheduleWithFixedDelay(() -> order(producer), 0, 250, TimeUnit.MILLISECONDS);
         var billing =
                 client.consumer().group("billing").startFrom(Start.EARLIEST).listen("orders", record -> {});
-        await().atMost(Duration.ofSeconds(90)).until(() -> billing.stats().done() > 0);
+        var packers = client.queueConsumer().group("packers").listen("orders", delivery -> {});
+        await().atMost(Duration.ofSeconds(90))
+                .until(() -> billing.stats().done() > 0 && packers.stats().done() > 0);
         client.admin()
                 .groups()
                 .alterOffsets("audit", Map.of(TopicPartition.of("orders", 0), OffsetAndMetadata.of(0)))

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.it.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The commands of the guide to queues, on a real node. */
+class QueuesIT {
+    @RegisterExtension
+    static final LocalCluster CLUSTER = new LocalCluster();
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    private final Varve varve = CLUSTER.varve();
+
+    @Test
+    void shouldDeadLetterWhatACommandRejectsAndRedriveIt() throws IOException {
+        text("topic create mails");
+        assertThat(text("queue create mailers mails")).contains("created dead-letter topic dlq.mailers");
+        text("produce mails ann@example.org");
+        text("produce mails nobody");
+
+        Varve.Ended worker = varve.run("consume", "mails", "--queue", "mailers", "--exec", "grep @ || exit 65");
+
+        assertThat(worker.text()).isEqualTo("ann@example.org\n");
+        assertThat(worker.err()).contains("1 accepted, 1 rejected");
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(text("queue dead mailers")).contains("exited with code 65", "nobody"));
+        assertThat(text("queue redrive mailers")).startsWith("would redrive 1 dead letter");
+        assertThat(text("queue redrive mailers --execute")).startsWith("redrove 1 dead letter");
+        assertThat(text("queue dead mailers")).contains("no dead letters to redrive");
+        assertThat(text("consume mails --queue mailers")).isEqualTo("nobody\n");
+    }
+
+    @Test
+    void shouldLeaveWhatItDoesNotPrintAndReplayAfterAReset() throws IOException {
+        text("topic create jobs");
+        varve.feed("a\nb\nc\n".getBytes(StandardCharsets.UTF_8), "produce", "jobs");
+
+        assertThat(text("consume jobs --queue workers -n 1")).isEqualTo("a\n");
+        assertThat(text("queue describe workers")).contains("BACKLOG 2");
+        assertThat(text("consume jobs --queue workers -f %v%c")).isEqualTo("b1c1");
+
+        text("queue reset workers --to beginning");
+        assertThat(text("consume jobs --queue workers")).isEmpty();
+        text("queue reset workers --to 2 --execute");
+        assertThat(text("consume jobs --queue workers")).isEqualTo("c\n");
+
+        assertThat(text("queue list")).contains("workers");
+        text("queue delete workers -y");
+        assertThat(varve.run("queue", "describe", "workers").exitCode()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldDelayRecordsOnlyOnATopicWithDelays() throws IOException {
+        text("topic create reminders");
+        Varve.Ended refused = varve.run("produce", "reminders", "--delay", "1h", "later");
+        assertThat(refused.exitCode()).isEqualTo(2);
+        assertThat(refused.err()).contains("delayed.delivery");
+
+        text("topic alter reminders --set delayed.delivery=true");
+        text("produce reminders --delay 1h later");
+        text("produce reminders --deliver-at 2020-01-31 overdue");
+        Varve.Ended worker = varve.run("consume", "reminders", "--queue", "reminding");
+
+        assertThat(worker.text()).isEqualTo("overdue\n");
+        assertThat(worker.err()).contains("1 record is delayed");
+    }
+
+    private String text(String line) throws IOException {
+        return new String(varve.ok(line.split(" ")), StandardCharsets.UTF_8);
+    }
+}
