@@ -57,6 +57,14 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "consumer group {{ $labels.group }} has a lag of {{ $value }} s"}
+      - alert: VarveQueueBehind
+        # The second line keeps a queue quiet whose old records only wait for their due time.
+        expr: >-
+          max by (job, cluster, namespace, queue) (varve_queue_oldest_seconds) > 600
+          and sum by (job, cluster, namespace, queue) (varve_queue_records{state=~"unread|available|dead"}) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations: {summary: "queue {{ $labels.queue }} has a backlog, whose oldest record is {{ $value }} s old"}
       - alert: VarveTransactionOpenTooLong
         expr: max by (job, cluster, namespace, topic) (varve_partition_oldest_transaction_seconds and varve_partition_leading == 1) > 600
         for: 1m

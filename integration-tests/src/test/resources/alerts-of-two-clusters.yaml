@@ -32,6 +32,24 @@ tests:
       - expr: count by (alertname) (ALERTS)
         eval_time: 10m
         exp_samples: [{labels: '{alertname="VarveNoController"}', value: 1}]
+  - name: a queue is behind if it has old records and some that wait for workers or for their dead letters
+    interval: 1m
+    input_series:
+      - {series: 'varve_queue_oldest_seconds{LABEL="a", queue="unread", topic="t"}', values: 900x10}
+      - {series: 'varve_queue_records{LABEL="a", queue="unread", topic="t", state="unread"}', values: 5x10}
+      - {series: 'varve_queue_oldest_seconds{LABEL="a", queue="dead", topic="t"}', values: 900x10}
+      - {series: 'varve_queue_records{LABEL="a", queue="dead", topic="t", state="dead"}', values: 5x10}
+      - {series: 'varve_queue_oldest_seconds{LABEL="a", queue="young", topic="t"}', values: 5x10}
+      - {series: 'varve_queue_records{LABEL="a", queue="young", topic="t", state="unread"}', values: 5x10}
+      - {series: 'varve_queue_oldest_seconds{LABEL="b", queue="unread", topic="t"}', values: 900x10}
+      - {series: 'varve_queue_records{LABEL="b", queue="unread", topic="t", state="unread"}', values: 0x10}
+      - {series: 'varve_queue_records{LABEL="b", queue="unread", topic="t", state="delayed"}', values: 5x10}
+    promql_expr_test:
+      - expr: count by (LABEL, queue) (ALERTS{alertname="VarveQueueBehind", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{LABEL="a", queue="unread"}', value: 1}
+          - {labels: '{LABEL="a", queue="dead"}', value: 1}
   - name: every alert that aggregates names its cluster
     interval: 1m
     input_series:

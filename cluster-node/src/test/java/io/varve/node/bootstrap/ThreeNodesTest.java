@@ -233,6 +233,7 @@ class ThreeNodesTest {
         var named = Scrapes.of(nodes)
                 .namesIn(Path.of("..", "deploy", "prometheus", "alarms.yaml"), Path.of("..", "docs", "operations.md"));
         named.remove("varve_group_lag_seconds"); // there is no group here; MonitoringIT has some, and looks for it
+        named.keySet().removeIf(name -> name.startsWith("varve_queue_")); // the same for queues
         assertThat(named)
                 .as("metrics that the documentation names")
                 .hasSizeGreaterThan(15)
