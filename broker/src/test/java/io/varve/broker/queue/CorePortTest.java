@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** What a core gets from a real log, the real coordinator and the real dead-letter writer. */
-class CorePortTest extends QueueTestBase {
+class CorePortTest extends QueueFixture {
     private static final QueuePartition KEY = new QueuePartition(QUEUE, TestDataPlane.TOPIC, 0);
 
     private QueueStatus status() {

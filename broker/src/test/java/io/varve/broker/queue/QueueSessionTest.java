@@ -37,7 +37,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-class QueueSessionTest extends QueueTestBase {
+class QueueSessionTest extends QueueFixture {
     private static ErrorReason refused(Runnable call) {
         return refusal(() -> {
                     call.run();

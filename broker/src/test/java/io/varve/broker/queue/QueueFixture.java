@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A broker with real partitions and cores. After each test, all buffers must be released and all budgets empty. */
 @SuppressWarnings("NullAway.Init")
 @Timeout(60)
-abstract class QueueTestBase {
+abstract class QueueFixture {
     static final String QUEUE = "mailers";
 
     @TempDir
