@@ -55,7 +55,9 @@ final class CommittedReads extends Invariant {
         }
         NavigableMap<Integer, Long> byEpoch = served.computeIfAbsent(partition.id, id -> new TreeMap<>());
         byEpoch.forEach((epoch, other) -> {
-            if (epoch <= leaderEpoch ? offset < other : offset > other) {
+            // P37: retention can raise a leader's LSO (T15) to a log start offset that the next leader has not adopted.
+            boolean isLogStart = epoch != leaderEpoch && Math.max(offset, other) <= partition.decidedStart;
+            if (!isLogStart && (epoch <= leaderEpoch ? offset < other : offset > other)) {
                 evidence.report(
                         "I34",
                         partition.id,
