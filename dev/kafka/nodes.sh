@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# shellcheck shell=bash disable=SC2154 # The variables are shared with dev/transaction-run and common.sh.
-# Starts and kills the nodes of dev/transaction-run, and cuts the power of their disks.
+# shellcheck shell=bash disable=SC2154 # The variables are shared with the calling script and common.sh.
+# Starts and kills the nodes of dev/transaction-run and dev/queue-run, and cuts the power of their disks.
 node_pids=() # by node id
 devices=()   # the loop device of each mounted disk, by node id
 
