@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Dead letters and redrive (Q11 to Q13). */
-class DeadLettersTest extends CoreTestBase {
+class DeadLettersTest extends CoreFixture {
     private CoreHarness.TestWorker startWithRecords(int count) {
         deadLetterTopic = "dlq";
         var worker = start();

@@ -7,7 +7,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Delayed delivery, order per key, and the bounds of waiting records (Q9, Q14, Q15). */
-class DelayAndOrderTest extends CoreTestBase {
+class DelayAndOrderTest extends CoreFixture {
     private static final QueueSettings.Mode DELAYS = new QueueSettings.Mode(false, true, false, false);
 
     @Test

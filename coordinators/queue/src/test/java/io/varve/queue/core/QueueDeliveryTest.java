@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Locks, failures and the window (Q6 to Q9). */
-class QueueDeliveryTest extends CoreTestBase {
+class QueueDeliveryTest extends CoreFixture {
     @Test
     void shouldGiveEachRecordToOneWorkerWithoutAWrite() {
         var first = start();

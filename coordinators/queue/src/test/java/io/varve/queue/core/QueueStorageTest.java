@@ -9,7 +9,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** What is stored, and what the next leader makes of it (Q3 to Q5, Q8, Q16 to Q19). */
-class QueueStorageTest extends CoreTestBase {
+class QueueStorageTest extends CoreFixture {
     @Test
     void shouldConfirmOnlyWhatIsStoredAndRepeatAFailedWrite() {
         var worker = start();

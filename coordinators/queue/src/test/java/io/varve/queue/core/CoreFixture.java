@@ -5,7 +5,7 @@ import io.varve.proto.v1.ErrorReason;
 import org.junit.jupiter.api.AfterEach;
 
 /** Starts one core for each test, and checks at its end that no batch and no budget is held. */
-abstract class CoreTestBase {
+abstract class CoreFixture {
     static final QueueSettings.Mode ORDERED = new QueueSettings.Mode(false, false, true, false);
 
     int deliveryLimit;
