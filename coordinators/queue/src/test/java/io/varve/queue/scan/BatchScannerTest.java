@@ -65,6 +65,13 @@ class BatchScannerTest {
     }
 
     @Test
+    void shouldScanABatchWithFewerRecordsThanOffsetsForEveryQueue() {
+        ByteBuffer thin = BatchFilter.thin(keyed(BatchCodec.NONE, "a", "b"), 0, 1 << 20, record -> record.offset() % 2 == 0);
+
+        assertThat(BatchScanner.needsScan(thin, 0, Mode.PLAIN)).isTrue();
+    }
+
+    @Test
     void shouldGiveEqualKeysEqualHashesAndOnlyAMissingKeyZero() {
         ByteBuffer batch = keyed(BatchCodec.LZ4, "customer-12345", null, "", "\0", "\0\0", "customer-12345");
 

@@ -194,11 +194,10 @@ final class QueueChecks implements QueueEvents {
     }
 
     @Override
-    public void acquired(QueuePartition partition, Grant grant, Moment now) {
-        QueueHistory history = truth.history(partition);
-        Terms terms = new Terms(grant.lockMillis(), now);
-        grants.put(new Granted(partition, grant.receipt()), terms);
-        Handout handout = Handout.of(partition, grant);
+    public void acquired(Handout handout, int lockMillis, Moment now) {
+        QueueHistory history = truth.history(handout.partition());
+        Terms terms = new Terms(lockMillis, now);
+        grants.put(new Granted(handout.partition(), handout.receipt()), terms);
         for (QueueInvariant.Acquisition one : acquisitions(handout, terms)) {
             history.decisions(one.offset(), handout.batchId(one.offset())).acquisitions++;
             check(history, (invariant, state) -> invariant.acquired(history, state, one));

@@ -77,7 +77,7 @@ public interface QueueEvents {
     /** A node has read its wall clock. */
     void wallRead(long millis);
 
-    void acquired(QueuePartition partition, Grant grant, Moment now);
+    void acquired(Handout handout, int lockMillis, Moment now);
 
     /** @param session compared by identity */
     void delivered(Object session, Handout handout);

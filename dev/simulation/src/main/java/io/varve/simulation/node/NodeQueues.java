@@ -187,7 +187,7 @@ final class NodeQueues implements LeaderHost {
             @Override
             public void acquired(Grant grant) {
                 if (node.isAlive()) {
-                    events().acquired(core.partition(), grant, now());
+                    events().acquired(QueueEvents.Handout.of(core.partition(), grant), grant.lockMillis(), now());
                 }
             }
 
