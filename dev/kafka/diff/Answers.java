@@ -19,7 +19,12 @@ public final class Answers {
                     new PositionCases(wire),
                     new TransactionCases(wire),
                     new IsolationCases(wire),
+                    new ShareFetchCases(wire, args[0]),
+                    new ShareGroupCases(wire, args[0]),
                     new ClientCases(wire, args[0]))) {
+                if (args.length > 1 && !cases.getClass().getSimpleName().startsWith(args[1])) {
+                    continue;
+                }
                 try {
                     cases.run();
                 } catch (Exception e) { // the others still have something to say
