@@ -184,5 +184,9 @@ final class ShareFetchCases extends ShareCases {
             say("share acknowledge after the lock expired", () -> a.acknowledge(of(0, 5, ACCEPT)));
             say("share fetch after the lock expired", b::take);
         }
+        try (ShareMember a = member("no-renewal", "share.renew.acknowledge.enable=false")) {
+            a.take();
+            say("share acknowledge renews against the config", () -> a.ask(a.acknowledgement(of(0, 5, RENEW)).setIsRenewAck(true)));
+        }
     }
 }

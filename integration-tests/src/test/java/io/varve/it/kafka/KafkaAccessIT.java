@@ -60,6 +60,10 @@ class KafkaAccessIT {
     private int port;
 
     private Map<String, Object> login(String user, String password, String mechanism) {
+        return login(port, user, password, mechanism);
+    }
+
+    static Map<String, Object> login(int port, String user, String password, String mechanism) {
         Map<String, Object> settings = new TreeMap<>();
         settings.put("bootstrap.servers", "127.0.0.1:" + port);
         settings.put("security.protocol", "SASL_PLAINTEXT");
@@ -79,7 +83,7 @@ class KafkaAccessIT {
         return settings;
     }
 
-    private static AccessRule allow(Operation operation, Resource resource, String name) {
+    static AccessRule allow(Operation operation, Resource resource, String name) {
         return AccessRule.newBuilder()
                 .setPrincipal("User:billing")
                 .setOperation(operation)
@@ -89,7 +93,7 @@ class KafkaAccessIT {
                 .build();
     }
 
-    private static String token(Path data) throws IOException {
+    static String token(Path data) throws IOException {
         return Files.readAllLines(data.resolve("owner")).stream()
                 .filter(line -> line.startsWith("token="))
                 .map(line -> line.substring("token=".length()))
@@ -97,7 +101,7 @@ class KafkaAccessIT {
                 .orElseThrow();
     }
 
-    private static SetUserRequest user(String name, String password) {
+    static SetUserRequest user(String name, String password) {
         return SetUserRequest.newBuilder()
                 .setName(name)
                 .addAllVerifiers(AccessMessages.verifiers(password.toCharArray()))

@@ -21,13 +21,17 @@ import java.util.function.IntFunction;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -52,6 +56,10 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceDataCollection;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -225,6 +233,31 @@ class KafkaVersionsIT {
                         .setGroupId("group"),
                 Errors.INVALID_PRODUCER_ID_MAPPING);
         expect(version -> new EndTxnRequestData().setTransactionalId(MISSING), Errors.INVALID_PRODUCER_ID_MAPPING);
+    }
+
+    @Test
+    void shouldAnswerShareRequestsInEveryVersion() throws IOException {
+        expect(version -> coordinator(version, (byte) 0, "queue"), Errors.NONE);
+        expect(version -> new AlterShareGroupOffsetsRequestData().setGroupId("queue"), Errors.NONE);
+        expect(version -> new DeleteShareGroupOffsetsRequestData().setGroupId("queue"), Errors.NONE);
+        expect(
+                version -> new DescribeShareGroupOffsetsRequestData()
+                        .setGroups(List.of(new DescribeShareGroupOffsetsRequestGroup().setGroupId("queue"))),
+                Errors.NONE);
+        expect(
+                version -> new ShareGroupHeartbeatRequestData()
+                        .setGroupId("queue")
+                        .setMemberId("member")
+                        .setSubscribedTopicNames(List.of(TOPIC)),
+                Errors.NONE);
+        expect(version -> new ShareGroupDescribeRequestData().setGroupIds(List.of("queue")), Errors.NONE);
+        expect(version -> new ShareFetchRequestData().setGroupId("queue").setMemberId("member"), Errors.NONE);
+        expect(
+                version -> new ShareAcknowledgeRequestData()
+                        .setGroupId("queue")
+                        .setMemberId("member")
+                        .setShareSessionEpoch(1),
+                Errors.SHARE_SESSION_NOT_FOUND);
     }
 
     @Test

@@ -25,16 +25,25 @@ import io.varve.kafka.groups.ListGroups;
 import io.varve.kafka.groups.OffsetCommit;
 import io.varve.kafka.groups.OffsetDelete;
 import io.varve.kafka.groups.OffsetFetch;
+import io.varve.kafka.groups.ShareGroupDescribe;
+import io.varve.kafka.groups.ShareGroupHeartbeat;
 import io.varve.kafka.groups.SyncGroup;
 import io.varve.kafka.groups.TxnOffsetCommit;
 import io.varve.kafka.records.DescribeProducers;
 import io.varve.kafka.records.Fetch;
+import io.varve.kafka.records.LeaderHints;
 import io.varve.kafka.records.ListOffsets;
 import io.varve.kafka.records.OffsetForLeaderEpoch;
 import io.varve.kafka.records.Produce;
 import io.varve.kafka.security.AclRequests;
 import io.varve.kafka.security.ClientQuotas;
 import io.varve.kafka.security.UserScramCredentials;
+import io.varve.kafka.share.AlterShareGroupOffsets;
+import io.varve.kafka.share.DeleteShareGroupOffsets;
+import io.varve.kafka.share.DescribeShareGroupOffsets;
+import io.varve.kafka.share.ShareAcknowledge;
+import io.varve.kafka.share.ShareFetch;
+import io.varve.kafka.share.ShareSessions;
 import io.varve.kafka.topics.AlterConfigs;
 import io.varve.kafka.topics.CreatePartitions;
 import io.varve.kafka.topics.CreateTopics;
@@ -102,6 +111,7 @@ public final class KafkaListener implements ClientListener {
         Apis apis = new Apis();
         groups(apis, broker);
         transactions(apis, broker);
+        shareGroups(apis, broker, listener);
         administration(apis, broker);
         KafkaConnection.serveLogin(apis);
         return apis.serve(
@@ -156,6 +166,18 @@ public final class KafkaListener implements ClientListener {
                 .serve(ApiKeys.DESCRIBE_TRANSACTIONS, 0, 0, new DescribeTransactions(transactions))
                 .serve(ApiKeys.LIST_TRANSACTIONS, 0, 2, new ListTransactions(transactions))
                 .serve(ApiKeys.WRITE_TXN_MARKERS, 1, 2, new WriteTxnMarkers(transactions));
+    }
+
+    private static void shareGroups(Apis apis, Broker broker, String listener) {
+        ShareSessions sessions = new ShareSessions(broker.queues());
+        LeaderHints hints = new LeaderHints(broker.image(), listener);
+        apis.serve(ApiKeys.SHARE_GROUP_HEARTBEAT, 1, 1, new ShareGroupHeartbeat(broker))
+                .serve(ApiKeys.SHARE_GROUP_DESCRIBE, 1, 1, new ShareGroupDescribe(broker))
+                .serve(ApiKeys.SHARE_FETCH, 1, 2, new ShareFetch(sessions, hints))
+                .serve(ApiKeys.SHARE_ACKNOWLEDGE, 1, 2, new ShareAcknowledge(sessions, hints))
+                .serve(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, 0, 1, new DescribeShareGroupOffsets(broker))
+                .serve(ApiKeys.ALTER_SHARE_GROUP_OFFSETS, 0, 0, new AlterShareGroupOffsets(broker))
+                .serve(ApiKeys.DELETE_SHARE_GROUP_OFFSETS, 0, 0, new DeleteShareGroupOffsets(broker));
     }
 
     private static void administration(Apis apis, Broker broker) {

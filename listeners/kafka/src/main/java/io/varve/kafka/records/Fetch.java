@@ -18,7 +18,7 @@ public final class Fetch implements Handler<FetchRequestData> {
     @Override
     public void handle(Call call, FetchRequestData request) {
         call.connection()
-                .state(() -> new FetchSession(call.connection(), hints))
+                .state(FetchSession.class, () -> new FetchSession(call.connection(), hints))
                 .fetch(call, request);
     }
 }

@@ -9,13 +9,15 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tells a client that reached the wrong node which node leads the partition and at which address, so that it need not wait for new metadata. <i>Thread-safe</i>;
  * the caller guards the response.
  */
-final class LeaderHints {
+public final class LeaderHints {
     private static final short PRODUCE_VERSION_WITH_HINTS = 10;
     private static final short FETCH_VERSION_WITH_LEADER = 12;
     private static final short FETCH_VERSION_WITH_ENDPOINTS = 16;
@@ -26,7 +28,7 @@ final class LeaderHints {
     private final String listener;
 
     /** @param listener the name of the listener that the client is connected to */
-    LeaderHints(Supplier<MetadataImage> image, String listener) {
+    public LeaderHints(Supplier<MetadataImage> image, String listener) {
         this.image = image;
         this.listener = listener;
     }
@@ -58,6 +60,40 @@ final class LeaderHints {
             address(led.leader())
                     .ifPresent(address -> response.nodeEndpoints()
                             .add(new FetchResponseData.NodeEndpoint()
+                                    .setNodeId(led.leader())
+                                    .setHost(address.host())
+                                    .setPort(address.port())
+                                    .setRack(address.rack())));
+        }
+    }
+
+    public void add(ShareFetchResponseData response, ShareFetchResponseData.PartitionData to, UUID topic) {
+        PartitionImage led = led(topic, to.partitionIndex());
+        if (led == null) {
+            return;
+        }
+        to.currentLeader().setLeaderId(led.leader()).setLeaderEpoch(led.leaderEpoch());
+        if (response.nodeEndpoints().find(led.leader()) == null) {
+            address(led.leader())
+                    .ifPresent(address -> response.nodeEndpoints()
+                            .add(new ShareFetchResponseData.NodeEndpoint()
+                                    .setNodeId(led.leader())
+                                    .setHost(address.host())
+                                    .setPort(address.port())
+                                    .setRack(address.rack())));
+        }
+    }
+
+    public void add(ShareAcknowledgeResponseData response, ShareAcknowledgeResponseData.PartitionData to, UUID topic) {
+        PartitionImage led = led(topic, to.partitionIndex());
+        if (led == null) {
+            return;
+        }
+        to.currentLeader().setLeaderId(led.leader()).setLeaderEpoch(led.leaderEpoch());
+        if (response.nodeEndpoints().find(led.leader()) == null) {
+            address(led.leader())
+                    .ifPresent(address -> response.nodeEndpoints()
+                            .add(new ShareAcknowledgeResponseData.NodeEndpoint()
                                     .setNodeId(led.leader())
                                     .setHost(address.host())
                                     .setPort(address.port())

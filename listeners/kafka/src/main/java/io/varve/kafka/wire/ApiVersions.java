@@ -12,9 +12,11 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureK
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 
-/** Tells a client which requests this node serves, and which version of the transaction protocol the cluster uses. */
+/** Tells a client which requests this node serves, and which versions of transactions and share groups the cluster uses. */
 public final class ApiVersions implements Handler<ApiVersionsRequestData> {
     private static final String TRANSACTION_VERSION = "transaction.version";
+    private static final String SHARE_VERSION = "share.version";
+    private static final short V1 = 1;
     private static final short V2 = 2;
 
     /** Older clients cannot parse a supported feature whose lowest level is 0. */
@@ -49,16 +51,23 @@ public final class ApiVersions implements Handler<ApiVersionsRequestData> {
         if (call.version() >= FIRST_VERSION_WITH_LEVEL_ZERO) {
             response.supportedFeatures()
                     .add(new SupportedFeatureKey().setName(TRANSACTION_VERSION).setMaxVersion(V2));
+            response.supportedFeatures()
+                    .add(new SupportedFeatureKey().setName(SHARE_VERSION).setMaxVersion(V1));
         }
         int level = featureLevel.getAsInt();
         if (level >= FeatureRange.TRANSACTIONS) { // T24
-            response.setFinalizedFeaturesEpoch(level)
-                    .finalizedFeatures()
-                    .add(new FinalizedFeatureKey()
-                            .setName(TRANSACTION_VERSION)
-                            .setMinVersionLevel(V2)
-                            .setMaxVersionLevel(V2));
+            response.setFinalizedFeaturesEpoch(level).finalizedFeatures().add(finalized(TRANSACTION_VERSION, V2));
+        }
+        if (level >= FeatureRange.QUEUES) { // Q23
+            response.finalizedFeatures().add(finalized(SHARE_VERSION, V1));
         }
         call.answer(response);
+    }
+
+    private static FinalizedFeatureKey finalized(String name, short version) {
+        return new FinalizedFeatureKey()
+                .setName(name)
+                .setMinVersionLevel(version)
+                .setMaxVersionLevel(version);
     }
 }

@@ -4,10 +4,9 @@ package io.varve.kafka.wire;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.data.ReadSession;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -24,7 +23,7 @@ final class FrameWritable extends ByteBufferAccessor {
 
     private final ByteBuf bytes;
     private final List<ByteBuf> parts = new ArrayList<>(1);
-    private final Set<ByteBuf> deliveries = Collections.newSetFromMap(new IdentityHashMap<>(0)); // among the parts
+    private final Map<ByteBuf, StoredRecords> deliveries = new IdentityHashMap<>(0); // among the parts
     private int cut; // up to where `bytes` is in `parts`
 
     private FrameWritable(ByteBuf bytes) {
@@ -57,8 +56,13 @@ final class FrameWritable extends ByteBufferAccessor {
     }
 
     private void send(KafkaConnection to, ByteBuf part) {
+        StoredRecords stored = deliveries.get(part);
+        if (stored != null && stored.onProgress() != null) {
+            to.network().write(part, stored.onProgress());
+            return;
+        }
         int memoryBytes = part.capacity();
-        boolean isCharged = deliveries.contains(part);
+        boolean isCharged = stored != null;
         if (!isCharged && memoryBytes <= UNCHARGED_BYTES_MAX) {
             to.network().write(part);
             return;
@@ -83,7 +87,7 @@ final class FrameWritable extends ByteBufferAccessor {
         if (records instanceof StoredRecords stored) {
             cut();
             parts.addAll(stored.batches());
-            deliveries.addAll(stored.batches());
+            stored.batches().forEach(batch -> deliveries.put(batch, stored));
         } else {
             super.writeRecords(records);
         }

@@ -17,6 +17,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -60,9 +62,9 @@ public final class KafkaConnection implements FrameHandler {
     private final CallObserver traffic;
     private final Login login;
     private final Deque<Call> calls = new ArrayDeque<>(); // in flight
+    private final Map<Class<?>, State> states = new HashMap<>(2);
     private @Nullable Appender appender;
     private @Nullable ReadSession reads;
-    private @Nullable State state;
     private Future<?> idleCheck;
     private long lastNanos = System.nanoTime();
     private boolean isReserved; // The frame that is being read is charged to the produce budget.
@@ -135,13 +137,9 @@ public final class KafkaConnection implements FrameHandler {
         return reads;
     }
 
-    /** Returns the same object from its first use on. Only one kind of request may use it. */
-    @SuppressWarnings("unchecked")
-    public <S extends State> S state(Supplier<S> first) {
-        if (state == null) {
-            state = first.get();
-        }
-        return (S) state;
+    /** Returns the connection's one object of this class, which the first call creates. */
+    public <S extends State> S state(Class<S> kind, Supplier<S> first) {
+        return kind.cast(states.computeIfAbsent(kind, unused -> first.get()));
     }
 
     // ---- requests
@@ -171,7 +169,7 @@ public final class KafkaConnection implements FrameHandler {
             connection.refuse(refusal);
             return Admission.WAIT;
         }
-        boolean isData = apiKey == ApiKeys.PRODUCE.id || apiKey == ApiKeys.FETCH.id;
+        boolean isData = apiKey == ApiKeys.PRODUCE.id || apiKey == ApiKeys.FETCH.id || apiKey == ApiKeys.SHARE_FETCH.id;
         if (!isData
                 || login.expectsRawToken()
                 || !login.refusal(ApiKeys.PRODUCE).isEmpty()) {
@@ -369,9 +367,7 @@ public final class KafkaConnection implements FrameHandler {
         login.close();
         calls.forEach(call -> traffic.ended(method(call.key()), "CANCELLED"));
         calls.clear();
-        if (state != null) {
-            state.close();
-        }
+        states.values().forEach(State::close);
         if (reads != null) {
             reads.close();
         }

@@ -237,7 +237,8 @@ class TransactionRequestsTest {
             var response = (ApiVersionsResponseData) ask(version, request).data();
             assertThat(response.finalizedFeatures().find("transaction.version").maxVersionLevel())
                     .isEqualTo((short) 2);
-            assertThat(response.supportedFeatures()).hasSize(version - 3);
+            assertThat(response.supportedFeatures().find("transaction.version") != null)
+                    .isEqualTo(version >= 4);
         }
     }
 

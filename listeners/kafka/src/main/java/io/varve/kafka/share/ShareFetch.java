@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.kafka.share;
+
+import io.varve.broker.queue.AcquiredRecords;
+import io.varve.kafka.records.LeaderHints;
+import io.varve.kafka.wire.Call;
+import io.varve.kafka.wire.Handler;
+import io.varve.kafka.wire.StoredRecords;
+import io.varve.queue.core.Grant;
+import io.varve.queue.core.QueueCore.Departure;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.errors.ShareSessionLimitReachedException;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ShareFetchResponseData.ShareFetchableTopicResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.ShareRequestMetadata;
+
+/**
+ * Acknowledges records and acquires more (Q6). Version 2 adds renewals and the acquire mode. The response leaves when the acknowledgements are
+ * stored, and there are records or the wait is over; {@code MinBytes} has no effect, because locks would run while it waited.
+ */
+public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements Handler<ShareFetchRequestData> {
+    private static final byte BATCH_OPTIMIZED = 0;
+    private static final byte RECORD_LIMIT = 1;
+
+    @Override
+    public void handle(Call call, ShareFetchRequestData request) {
+        ShareSessions.Key key = sessions.authorize(call, request.groupId(), request.memberId());
+        Acknowledgements acks = Acknowledgements.of(request);
+        check(request, acks);
+        try {
+            serve(call, key, request, acks);
+        } catch (ShareSessionLimitReachedException full) {
+            // The client tries again as soon as it has the response.
+            call.connection().schedule(() -> call.fail(full), request.maxWaitMs());
+        }
+    }
+
+    private static void check(ShareFetchRequestData request, Acknowledgements acks) {
+        if (request.shareSessionEpoch() == ShareRequestMetadata.INITIAL_EPOCH && !acks.isEmpty()) {
+            throw Errors.INVALID_REQUEST.exception("a request that opens a share session cannot acknowledge records");
+        }
+        if (request.isRenewAck()
+                && (request.maxBytes() | request.minBytes() | request.maxRecords() | request.maxWaitMs()) != 0) {
+            throw Errors.INVALID_REQUEST.exception(
+                    "a request that renews locks must set MaxBytes, MinBytes, MaxRecords and MaxWaitMs to 0");
+        }
+        if (request.shareAcquireMode() != BATCH_OPTIMIZED && request.shareAcquireMode() != RECORD_LIMIT) {
+            throw Errors.INVALID_REQUEST.exception(
+                    "the acquire mode is " + request.shareAcquireMode() + ", but must be 0 or 1");
+        }
+    }
+
+    private void serve(Call call, ShareSessions.Key key, ShareFetchRequestData request, Acknowledgements acks) {
+        int epoch = request.shareSessionEpoch();
+        ShareSession session = epoch == ShareRequestMetadata.INITIAL_EPOCH
+                ? sessions.open(call, key)
+                : sessions.next(call, key, epoch);
+        boolean isFinal = epoch == ShareRequestMetadata.FINAL_EPOCH;
+        if (!isFinal) {
+            update(session, request);
+        }
+        var acknowledged = acks.apply(session.queue());
+        boolean isFetching = !isFinal && request.maxRecords() > 0;
+        CompletableFuture<List<AcquiredRecords>> fetched = isFetching
+                ? session.fetch(
+                        request.maxRecords(),
+                        request.maxBytes(),
+                        request.maxWaitMs(),
+                        request.shareAcquireMode() == RECORD_LIMIT)
+                : CompletableFuture.completedFuture(List.of());
+        if (isFinal) {
+            session.close(Departure.LOST); // Q7: the member may have begun to work on what it leaves behind.
+        }
+        var unused = acknowledged.thenAcceptBoth(
+                fetched,
+                (results, records) -> call.connection().execute(() -> {
+                    Response response = new Response(sessions.lockMillis(key));
+                    results.forEach(response::addAcknowledged);
+                    records.forEach(acquired -> response.addRecords(session, acquired));
+                    if (isFetching) {
+                        session.failures().forEach(response::addFailure);
+                    }
+                    call.answer(response.data.setThrottleTimeMs(session.queue().throttleMillis()));
+                }));
+    }
+
+    /** A client names a partition that it forgets if it has acknowledgements for it. */
+    private static void update(ShareSession session, ShareFetchRequestData request) {
+        for (var topic : request.topics()) {
+            topic.partitions().forEach(one -> session.add(SharePartition.of(topic.topicId(), one.partitionIndex())));
+        }
+        for (var topic : request.forgottenTopicsData()) {
+            topic.partitions().forEach(index -> session.forget(SharePartition.of(topic.topicId(), index)));
+        }
+    }
+
+    /** Lists only the partitions that have records, an error or acknowledgements. */
+    private final class Response {
+        final ShareFetchResponseData data = new ShareFetchResponseData();
+        private final Map<SharePartition, PartitionData> partitions = new HashMap<>();
+
+        Response(int lockMillis) {
+            data.setAcquisitionLockTimeoutMs(lockMillis);
+        }
+
+        void addAcknowledged(SharePartition partition, PartitionResult result) {
+            of(partition).setAcknowledgeErrorCode(result.error().code()).setAcknowledgeErrorMessage(result.message());
+            addLeader(partition, result);
+        }
+
+        /** A client drops the records of a partition that has an error, so such an error waits for the next fetch. */
+        void addFailure(SharePartition partition, PartitionResult result) {
+            if (result.error() != Errors.NONE && of(partition).acquiredRecords().isEmpty()) {
+                of(partition).setErrorCode(result.error().code()).setErrorMessage(result.message());
+                addLeader(partition, result);
+            }
+        }
+
+        private void addLeader(SharePartition partition, PartitionResult result) {
+            if (result.needsLeader()) {
+                hints.add(data, of(partition), partition.topicId());
+            }
+        }
+
+        /** Q10: whole batches as they are stored. The client skips the records outside the ranges. */
+        void addRecords(ShareSession session, AcquiredRecords acquired) {
+            SharePartition partition = new SharePartition(acquired.topicId(), acquired.partition());
+            int bytes = acquired.sizeBytes();
+            if (session.isClosed()) { // The locks have ended.
+                acquired.batches().release();
+                session.queue().flushed(bytes);
+                return;
+            }
+            PartitionData to = of(partition)
+                    .setRecords(new StoredRecords(
+                            List.of(acquired.batches()),
+                            bytes,
+                            isComplete -> session.queue().flushed(isComplete ? bytes : 0)));
+            for (Grant.Range range : acquired.ranges()) {
+                to.acquiredRecords()
+                        .add(new ShareFetchResponseData.AcquiredRecords()
+                                .setFirstOffset(range.firstOffset())
+                                .setLastOffset(range.lastOffset())
+                                .setDeliveryCount((short) Math.min(range.deliveryCount(), Short.MAX_VALUE)));
+            }
+        }
+
+        private PartitionData of(SharePartition partition) {
+            return partitions.computeIfAbsent(partition, this::create);
+        }
+
+        private PartitionData create(SharePartition partition) {
+            ShareFetchableTopicResponse topic = data.responses().find(partition.kafkaId());
+            if (topic == null) {
+                topic = new ShareFetchableTopicResponse().setTopicId(partition.kafkaId());
+                data.responses().add(topic);
+            }
+            PartitionData created =
+                    new PartitionData().setPartitionIndex(partition.index()).setRecords(MemoryRecords.EMPTY);
+            created.currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
+            topic.partitions().add(created);
+            return created;
+        }
+    }
+}
