@@ -128,7 +128,10 @@ final class QueueAuditor {
             List<String> command = new ArrayList<>(List.of("java", "-Xmx192m", "-XX:+UseSerialGC"));
             command.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
             command.addAll(List.of("Workers", bootstrap, servers, journal.toString()));
-            Process workers = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+            Process workers = new ProcessBuilder(command)
+                    .redirectErrorStream(true)
+                    .redirectOutput(log.toFile())
+                    .start();
             if (workers.waitFor() != Workers.CRASH_STATUS) {
                 throw new IllegalStateException("a worker failed: see " + log);
             }
@@ -137,7 +140,8 @@ final class QueueAuditor {
     }
 
     private Void produce() throws Exception {
-        try (Producer<String, String> producer = client.producer(Serde.string(), Serde.string()).build()) {
+        try (Producer<String, String> producer =
+                client.producer(Serde.string(), Serde.string()).build()) {
             while (produced.get() < jobs) {
                 int end = Math.min(released.get(), produced.get() + CHUNK_JOBS);
                 var results = new ArrayList<CompletableFuture<?>>();
@@ -164,15 +168,23 @@ final class QueueAuditor {
     /** Waits until every partition has a leader that has opened the queue's state, and jobs are flowing or have run out. */
     private void awaitProgress() throws Exception {
         int before = produced.get();
-        await("the producer made no progress", () -> produced.get() >= Math.min(released.get(), before + 2 * CHUNK_JOBS));
-        await("the queue did not open on all leaders", () ->
-                client.admin().queues().describe(Job.QUEUE).join().partitions().stream()
-                        .allMatch(one -> one.workers() > 0 && one.error().isEmpty()
-                                && one.stall().filter(stall -> stall == QueueDescription.Stall.OPENING).isEmpty()));
+        await(
+                "the producer made no progress",
+                () -> produced.get() >= Math.min(released.get(), before + 2 * CHUNK_JOBS));
+        await(
+                "the queue did not open on all leaders",
+                () -> client.admin().queues().describe(Job.QUEUE).join().partitions().stream()
+                        .allMatch(one -> one.workers() > 0
+                                && one.error().isEmpty()
+                                && one.stall()
+                                        .filter(stall -> stall == QueueDescription.Stall.OPENING)
+                                        .isEmpty()));
     }
 
     private boolean isInSync() throws Exception {
-        var names = admin.listTopics(new ListTopicsOptions().listInternal(true)).names().get();
+        var names = admin.listTopics(new ListTopicsOptions().listInternal(true))
+                .names()
+                .get();
         return admin.describeCluster().nodes().get().size() == 3
                 && admin.describeTopics(names).allTopicNames().get().values().stream()
                         .flatMap(topic -> topic.partitions().stream())
@@ -182,7 +194,9 @@ final class QueueAuditor {
     private String check() throws Exception {
         released.set(jobs);
         await("the producer did not finish", () -> produced.get() == jobs);
-        await("the queue did not drain", () -> client.admin().queues().describe(Job.QUEUE).join().lag().orElse(1) == 0);
+        await(
+                "the queue did not drain",
+                () -> client.admin().queues().describe(Job.QUEUE).join().lag().orElse(1) == 0);
         Verdict verdict = new Verdict(jobs);
         for (Path journal : journals) {
             if (journal.toFile().exists()) {
@@ -203,7 +217,8 @@ final class QueueAuditor {
             consumer.seekToBeginning(partitions);
             Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
             while (partitions.stream().anyMatch(one -> consumer.position(one) < ends.get(one))) {
-                consumer.poll(Duration.ofSeconds(1)).forEach(one -> verdict.addDeadLetter(Integer.parseInt(one.value())));
+                consumer.poll(Duration.ofSeconds(1))
+                        .forEach(one -> verdict.addDeadLetter(Integer.parseInt(one.value())));
             }
         }
     }

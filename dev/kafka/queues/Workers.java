@@ -57,28 +57,39 @@ final class Workers {
         while (true) {
             long since = System.nanoTime() - KEPT_NANOS;
             List<Delivery<String, String>> deliveries = consumer.receive(RECORDS, WAIT);
-            List<Integer> jobs = deliveries.stream().map(one -> job(one.record().value())).toList();
-            List<Job.Result> results = process(jobs, deliveries.stream().map(Delivery::deliveryCount).toList(), since);
+            List<Integer> jobs =
+                    deliveries.stream().map(one -> job(one.record().value())).toList();
+            List<Job.Result> results = process(
+                    jobs, deliveries.stream().map(Delivery::deliveryCount).toList(), since);
             Map<Integer, CompletableFuture<Void>> confirmations = new HashMap<>();
             for (int i = 0; i < jobs.size(); i++) {
                 switch (results.get(i)) {
                     case RELEASE -> deliveries.get(i).release();
-                    case REJECT -> confirmations.put(jobs.get(i), deliveries.get(i).reject("the job is invalid"));
+                    case REJECT ->
+                        confirmations.put(jobs.get(i), deliveries.get(i).reject("the job is invalid"));
                     default -> confirmations.put(jobs.get(i), deliveries.get(i).ack());
                 }
             }
-            confirmations.values().removeIf(one -> one.handle((done, failure) -> failure != null).join());
+            confirmations
+                    .values()
+                    .removeIf(one ->
+                            one.handle((done, failure) -> failure != null).join());
             journal.write(Journal.Type.CONFIRMED, List.copyOf(confirmations.keySet()), 0);
         }
     }
 
     private static void runKafka(String servers) {
         Map<String, Object> config = Map.of(
-                "bootstrap.servers", servers,
-                "group.id", Job.QUEUE,
-                "share.acknowledgement.mode", "explicit",
-                "share.acquire.mode", "record_limit",
-                "max.poll.records", RECORDS);
+                "bootstrap.servers",
+                servers,
+                "group.id",
+                Job.QUEUE,
+                "share.acknowledgement.mode",
+                "explicit",
+                "share.acquire.mode",
+                "record_limit",
+                "max.poll.records",
+                RECORDS);
         var consumer = new KafkaShareConsumer<>(config, new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(List.of(Job.TOPIC));
         long since = System.nanoTime();
@@ -87,7 +98,9 @@ final class Workers {
             List<ConsumerRecord<String, String>> records = new ArrayList<>();
             consumer.poll(WAIT).forEach(records::add);
             List<Integer> jobs = records.stream().map(one -> job(one.value())).toList();
-            List<Integer> counts = records.stream().map(one -> (int) one.deliveryCount().orElseThrow()).toList();
+            List<Integer> counts = records.stream()
+                    .map(one -> (int) one.deliveryCount().orElseThrow())
+                    .toList();
             List<Job.Result> results = process(jobs, counts, since);
             if (records.size() < RECORDS) { // Otherwise the client's buffer may still have records of an earlier poll.
                 since = pollNanos;
@@ -101,7 +114,8 @@ final class Workers {
                 };
                 consumer.acknowledge(records.get(i), type);
                 if (type != AcknowledgeType.RELEASE) {
-                    settled.computeIfAbsent(records.get(i).partition(), none -> new ArrayList<>()).add(jobs.get(i));
+                    settled.computeIfAbsent(records.get(i).partition(), none -> new ArrayList<>())
+                            .add(jobs.get(i));
                 }
             }
             consumer.commitSync(Duration.ofSeconds(15)).forEach((partition, failure) -> {

@@ -28,7 +28,8 @@ public record QueueDescription(
     public OptionalLong lag() {
         return error.isPresent() || partitions.stream().anyMatch(p -> p.lag().isEmpty())
                 ? OptionalLong.empty()
-                : OptionalLong.of(partitions.stream().mapToLong(p -> p.lag().getAsLong()).sum());
+                : OptionalLong.of(
+                        partitions.stream().mapToLong(p -> p.lag().getAsLong()).sum());
     }
 
     /**

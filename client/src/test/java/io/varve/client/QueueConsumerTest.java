@@ -49,7 +49,9 @@ class QueueConsumerTest extends GroupFixture {
 
     private List<AckRange> acks(AckAction action) {
         synchronized (cluster) {
-            return cluster.queue.acks.stream().filter(a -> a.getAction() == action).toList();
+            return cluster.queue.acks.stream()
+                    .filter(a -> a.getAction() == action)
+                    .toList();
         }
     }
 
@@ -64,11 +66,13 @@ class QueueConsumerTest extends GroupFixture {
         producer.flush();
         Collection<String> seen = new ConcurrentLinkedQueue<>();
 
-        try (Subscription subscription = worker().concurrency(4).listen("t", d -> seen.add(d.record().value()))) {
+        try (Subscription subscription =
+                worker().concurrency(4).listen("t", d -> seen.add(d.record().value()))) {
             until(() -> subscription.stats().done() == sent.size());
         }
 
-        assertThat(seen.stream().sorted()).containsExactlyElementsOf(sent.stream().sorted().toList());
+        assertThat(seen.stream().sorted())
+                .containsExactlyElementsOf(sent.stream().sorted().toList());
         assertThat(count(entry -> !entry.isDone || entry.failures > 0)).isZero();
         assertThat(acks(AckAction.ACK_ACTION_ACCEPT).size()).isLessThan(1_500);
     }
@@ -91,14 +95,18 @@ class QueueConsumerTest extends GroupFixture {
         assertThat(acks(AckAction.ACK_ACTION_RELEASE))
                 .extracting(a -> a.getFirstOffset() + " " + a.getReason() + (a.hasDelayMs() ? a.getDelayMs() : ""))
                 .containsExactly("0 java.io.IOException: try again", "2 7000");
-        assertThat(acks(AckAction.ACK_ACTION_REJECT)).extracting(AckRange::getReason).containsExactly("no such address");
+        assertThat(acks(AckAction.ACK_ACTION_REJECT))
+                .extracting(AckRange::getReason)
+                .containsExactly("no such address");
     }
 
     @Test
     void shouldDeserializeOnlyAcquiredRecordsAndRejectThoseThatFail() {
-        try (Producer<String, String> lingering =
-                client.producer(Serde.string(), Serde.string()).linger(Duration.ofSeconds(5)).build()) {
-            Stream.of("x", "2", "3").forEach(v -> lingering.send(ProducerRecord.of("t", "k", v).partition(0)));
+        try (Producer<String, String> lingering = client.producer(Serde.string(), Serde.string())
+                .linger(Duration.ofSeconds(5))
+                .build()) {
+            Stream.of("x", "2", "3")
+                    .forEach(v -> lingering.send(ProducerRecord.of("t", "k", v).partition(0)));
         }
         List<String> deserialized = new ArrayList<>();
         Serde<Integer> numbers = new Serde<>() {
@@ -119,14 +127,17 @@ class QueueConsumerTest extends GroupFixture {
                 .topics("t")
                 .prefetchRecords(0)
                 .build()) {
-            ConsumerRecord<String, Integer> record = consumer.receive(1, LONG).get(0).record();
+            ConsumerRecord<String, Integer> record =
+                    consumer.receive(1, LONG).get(0).record();
             assertThat(List.of(record.offset(), record.leaderEpoch(), record.key(), record.value()))
                     .isEqualTo(List.of(1L, 1, "k", 2));
         }
 
         assertThat(deserialized).containsExactly("x", "2");
-        assertThat(acks(AckAction.ACK_ACTION_REJECT)).singleElement().satisfies(ack -> assertThat(ack.getReason())
-                .contains("could not be deserialized", "NumberFormatException"));
+        assertThat(acks(AckAction.ACK_ACTION_REJECT))
+                .singleElement()
+                .satisfies(ack ->
+                        assertThat(ack.getReason()).contains("could not be deserialized", "NumberFormatException"));
     }
 
     @Test
@@ -136,11 +147,14 @@ class QueueConsumerTest extends GroupFixture {
         damaged[damaged.length - 2] ^= 1;
 
         try (QueueConsumer<String, String> consumer = worker().build()) {
-            assertThat(consumer.receive(10, LONG)).extracting(d -> d.record().value()).containsExactly("a", "c");
+            assertThat(consumer.receive(10, LONG))
+                    .extracting(d -> d.record().value())
+                    .containsExactly("a", "c");
         }
 
-        assertThat(acks(AckAction.ACK_ACTION_REJECT)).singleElement().satisfies(ack -> assertThat(ack.getReason())
-                .contains("the batch at offset 1 is damaged"));
+        assertThat(acks(AckAction.ACK_ACTION_REJECT))
+                .singleElement()
+                .satisfies(ack -> assertThat(ack.getReason()).contains("the batch at offset 1 is damaged"));
     }
 
     @Test
@@ -167,7 +181,8 @@ class QueueConsumerTest extends GroupFixture {
     @Test
     void shouldSendAnAcceptToTheNewLeaderWhenTheOldOneIsSilent() {
         send(1, "a", "b");
-        try (QueueConsumer<String, String> consumer = worker().prefetchRecords(0).build()) {
+        try (QueueConsumer<String, String> consumer =
+                worker().prefetchRecords(0).build()) {
             List<Delivery<String, String>> deliveries = consumer.receive(10, LONG);
             cluster.node(2).standStill();
             CompletableFuture<Void> accepted = deliveries.get(0).ack();
@@ -176,7 +191,9 @@ class QueueConsumerTest extends GroupFixture {
             accepted.join();
             assertThatThrownBy(() -> deliveries.get(1).renew().join())
                     .hasCauseInstanceOf(InvalidRecordStateException.class);
-            assertThat(consumer.receive(2, LONG)).extracting(d -> d.record().value()).containsExactly("b");
+            assertThat(consumer.receive(2, LONG))
+                    .extracting(d -> d.record().value())
+                    .containsExactly("b");
         }
     }
 

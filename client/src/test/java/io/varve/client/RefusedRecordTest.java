@@ -92,8 +92,8 @@ class RefusedRecordTest {
     @Test
     void shouldRefuseADelayUntilTheTopicAllowsDelays() {
         FakeCluster.FakeTopic topic = node.createTopic("t", 1);
-        ProducerRecord<String, String> later =
-                ProducerRecord.<String, String>of("t", "v").deliverAt(Instant.now().plusSeconds(600));
+        ProducerRecord<String, String> later = ProducerRecord.<String, String>of("t", "v")
+                .deliverAt(Instant.now().plusSeconds(600));
         try (Producer<String, String> p = producer().build()) {
             // Before and after the topic is known.
             for (int i = 0; i < 2; i++) {
@@ -102,11 +102,13 @@ class RefusedRecordTest {
                         .hasMessageContaining("topic t does not have delayed.delivery=true");
             }
             // An application may forward a record that was due, with its headers.
-            assertThat(p.sendSync(later.deliverAt(Instant.ofEpochMilli(77))).offset()).isZero();
+            assertThat(p.sendSync(later.deliverAt(Instant.ofEpochMilli(77))).offset())
+                    .isZero();
             node.cluster.allowDelays(topic);
             await().untilAsserted(() -> assertThat(p.sendSync(later).offset()).isOne());
         }
-        assertThat(later.deliverAt(Instant.ofEpochMilli(77)).headers()).containsExactly(Header.of("varve.deliver.at", "77"));
+        assertThat(later.deliverAt(Instant.ofEpochMilli(77)).headers())
+                .containsExactly(Header.of("varve.deliver.at", "77"));
     }
 
     @Test

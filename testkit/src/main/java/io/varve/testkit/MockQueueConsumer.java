@@ -190,8 +190,8 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
                 TimeUnit.NANOSECONDS.timedWait(this, left);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new InterruptException(
-                        MockErrors.refusal(ErrorCode.CANCELLED, "INTERRUPTED", "interrupted while waiting for records"));
+                throw new InterruptException(MockErrors.refusal(
+                        ErrorCode.CANCELLED, "INTERRUPTED", "interrupted while waiting for records"));
             }
         } while (!closed);
         return List.of();
@@ -338,7 +338,9 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
             }
             if (pending.holder != this) {
                 return CompletableFuture.failedFuture(new InvalidRecordStateException(MockErrors.refusal(
-                        ErrorCode.FAILED_PRECONDITION, "INVALID_RECORD_STATE", "the lock of " + subject() + " is lost")));
+                        ErrorCode.FAILED_PRECONDITION,
+                        "INVALID_RECORD_STATE",
+                        "the lock of " + subject() + " is lost")));
             }
             effect.run();
             MockQueueConsumer.this.notifyAll();

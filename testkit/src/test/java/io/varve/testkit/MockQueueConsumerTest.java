@@ -44,7 +44,8 @@ class MockQueueConsumerTest {
 
     @Test
     void shouldHoldBackDelayedRecordsUntilTheTestAdvancesTheTime() {
-        queue.add(ProducerRecord.of("jobs", "k", "later").deliverAt(Instant.now().plus(Duration.ofHours(1))));
+        queue.add(
+                ProducerRecord.of("jobs", "k", "later").deliverAt(Instant.now().plus(Duration.ofHours(1))));
         queue.advance(Duration.ofMinutes(50));
         assertThat(queue.receive(1, Duration.ZERO)).isEmpty();
 
@@ -53,7 +54,9 @@ class MockQueueConsumerTest {
         assertThat(queue.receive(1, Duration.ZERO)).isEmpty();
 
         queue.advance(Duration.ofSeconds(5));
-        assertThat(queue.receive(1, Duration.ZERO)).extracting(Delivery::deliveryCount).containsExactly(2);
+        assertThat(queue.receive(1, Duration.ZERO))
+                .extracting(Delivery::deliveryCount)
+                .containsExactly(2);
     }
 
     @Test
@@ -65,7 +68,9 @@ class MockQueueConsumerTest {
         deliveries.get(0).renew();
         queue.advance(Duration.ofSeconds(20));
 
-        assertThat(deliveries.get(0).ack()).isCompleted().isSameAs(deliveries.get(0).ack());
+        assertThat(deliveries.get(0).ack())
+                .isCompleted()
+                .isSameAs(deliveries.get(0).ack());
         assertThatThrownBy(deliveries.get(0)::release).hasMessageContaining("already settled with accept");
         assertThatThrownBy(deliveries.get(1).ack()::join).hasCauseInstanceOf(InvalidRecordStateException.class);
         assertThat(queue.unfinished()).extracting(ConsumerRecord::value).containsExactly("expired");

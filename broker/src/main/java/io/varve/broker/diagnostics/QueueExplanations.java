@@ -113,14 +113,16 @@ final class QueueExplanations {
         } else if (one.getStall() != QueueStall.QUEUE_STALL_UNSPECIFIED && one.getStallKeyOffset() >= 0) {
             add(
                     "QUEUE_KEY_BLOCKED",
-                    stopped + "%d records wait for earlier ones of their keys, most for the one at offset %d"
-                            .formatted(records.getBlocked(), one.getStallKeyOffset()),
+                    stopped
+                            + "%d records wait for earlier ones of their keys, most for the one at offset %d"
+                                    .formatted(records.getBlocked(), one.getStallKeyOffset()),
                     "make a worker accept or reject that record, or " + raise(GroupConfigCatalog.MAX_PENDING));
         } else if (one.getStall() == QueueStall.QUEUE_STALL_PENDING_LIMIT) {
             add(
                     "QUEUE_PENDING_LIMIT",
-                    stopped + "it is at its limit with %d delayed and %d dead records"
-                            .formatted(records.getDelayed(), records.getDead()),
+                    stopped
+                            + "it is at its limit with %d delayed and %d dead records"
+                                    .formatted(records.getDelayed(), records.getDead()),
                     "wait until they are due, or " + raise(GroupConfigCatalog.MAX_PENDING));
         } else if (one.getStall() == QueueStall.QUEUE_STALL_NODE_LIMIT) {
             add(

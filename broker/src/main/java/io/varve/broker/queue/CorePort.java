@@ -126,9 +126,7 @@ final class CorePort implements QueuePort {
         // A reader without credit is silent. This query follows it through the partition's loop, so its answer
         // comes after the end of a reader that has found the log truncated (Q18).
         call(
-                () -> node.data
-                        .queries()
-                        .offset(Caller.cluster(), target(), PartitionQueries.Position.EARLIEST),
+                () -> node.data.queries().offset(Caller.cluster(), target(), PartitionQueries.Position.EARLIEST),
                 (open, start) -> {
                     if (!reader.isClosed()) {
                         open.onHead(number, new ReadResult(List.of(), start.offset()));

@@ -39,7 +39,10 @@ final class CoreReader implements ReadHandle.Listener {
     private static final class Item {
         final List<StoredBatch> batches;
         final @Nullable Delivery delivery;
-        @Nullable Error error;
+
+        @Nullable
+        Error error;
+
         boolean isScanning;
 
         Item(List<StoredBatch> batches, @Nullable Delivery delivery, @Nullable Error error) {
@@ -85,7 +88,10 @@ final class CoreReader implements ReadHandle.Listener {
                 mode.readsCommitted() ? ReadIsolation.COMMITTED : ReadIsolation.UNCOMMITTED); // Q19
         try {
             handle = reads.open(
-                    reads.topic("", core.partition().topicId()), core.partition().partition(), request, this);
+                    reads.topic("", core.partition().topicId()),
+                    core.partition().partition(),
+                    request,
+                    this);
         } catch (BrokerException refusal) {
             onEnd(refusal.error());
         }
@@ -180,7 +186,8 @@ final class CoreReader implements ReadHandle.Listener {
         Error failure = null;
         try {
             item.batches.forEach(batch -> batch.scan(mode));
-        } catch (RuntimeException | OutOfMemoryError unexpected) { // The batches may be intact, so their records must not die.
+        } catch (RuntimeException
+                | OutOfMemoryError unexpected) { // The batches may be intact, so their records must not die.
             failure = BrokerException.errorOf(unexpected);
         }
         Error error = failure;

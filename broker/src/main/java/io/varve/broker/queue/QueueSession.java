@@ -257,7 +257,8 @@ public final class QueueSession {
         if (total > limit) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
-                    "this " + holder + " would have " + total + " acknowledgements in flight, and the limit is " + limit,
+                    "this " + holder + " would have " + total + " acknowledgements in flight, and the limit is "
+                            + limit,
                     "wait for confirmations, and try again");
         }
     }

@@ -86,7 +86,8 @@ class QueueNamesTest {
 
     private String coordinatedBy(int id) {
         node.withGroups();
-        var shards = node.image.get().topic(GroupCoordinator.TOPIC).orElseThrow().partitions();
+        var shards =
+                node.image.get().topic(GroupCoordinator.TOPIC).orElseThrow().partitions();
         return IntStream.range(0, 100)
                 .mapToObj(i -> "q" + i)
                 .filter(name -> shards.get(GroupSettings.partitionOf(name)).leader() == id)

@@ -34,7 +34,13 @@ import picocli.CommandLine.Parameters;
                     + " to take. The exit code is 10 if there is a problem."
         },
         footerHeading = "%nExamples:%n",
-        footer = {"  varve why", "  varve why 3", "  varve why orders:0", "  varve why group/billing", "  varve why queue/mailers"})
+        footer = {
+            "  varve why",
+            "  varve why 3",
+            "  varve why orders:0",
+            "  varve why group/billing",
+            "  varve why queue/mailers"
+        })
 public final class WhyCommand implements Callable<Integer> {
     private final Console console;
 
@@ -79,7 +85,8 @@ public final class WhyCommand implements Callable<Integer> {
         return switch (kind) {
             case "node", "broker" -> List.of(ask(client, node(name)));
             case "topic" -> List.of(ask(client, topic(name)));
-            case "group", "queue" -> List.of(ask(client, ExplainRequest.newBuilder().setGroup(name)));
+            case "group", "queue" ->
+                List.of(ask(client, ExplainRequest.newBuilder().setGroup(name)));
             case "" -> unnamed(client);
             default -> {
                 if (!name.matches("\\d{1,9}")) {

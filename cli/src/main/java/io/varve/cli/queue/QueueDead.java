@@ -10,6 +10,7 @@ import io.varve.cli.OutputOptions;
 import io.varve.cli.Units;
 import io.varve.cli.records.DeadLetterListing;
 import io.varve.cli.records.Position;
+import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.QueueDescription;
@@ -19,7 +20,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
-import io.varve.client.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -115,10 +115,12 @@ final class QueueDead implements Callable<Integer> {
         Map<TopicPartition, Long> offsets = new HashMap<>();
         try {
             connection
-                    .ask(console, () -> client.admin()
-                            .groups()
-                            .listOffsets(name + ".redrive")
-                            .join())
+                    .ask(
+                            console,
+                            () -> client.admin()
+                                    .groups()
+                                    .listOffsets(name + ".redrive")
+                                    .join())
                     .forEach((partition, committed) -> offsets.put(partition, committed.offset()));
         } catch (CompletionException e) {
             CommandFailure failure = Failures.of(e);

@@ -93,7 +93,8 @@ final class QueueRedrive implements Callable<Integer> {
     RedriveResponse all(RedriveRequest request, Function<RedriveRequest, RedriveResponse> call) {
         RedriveResponse total = call.apply(request);
         long planned = total.getRemaining();
-        try (Progress progress = planned > 0 ? Progress.of(console, total.getDeadLetterTopic(), planned) : Progress.none()) {
+        try (Progress progress =
+                planned > 0 ? Progress.of(console, total.getDeadLetterTopic(), planned) : Progress.none()) {
             while (total.getRemaining() > 0) {
                 RedriveResponse step = call.apply(
                         request.toBuilder().addAllPositions(total.getNextList()).build());
@@ -109,8 +110,9 @@ final class QueueRedrive implements Callable<Integer> {
             CommandFailure failure = Failures.of(e);
             throw request.getDryRun()
                     ? failure
-                    : failure.withMessage("the redrive stopped after " + deadLetters(total.getRedriven() + total.getProduced())
-                            + ", and can be repeated: " + failure.message());
+                    : failure.withMessage(
+                            "the redrive stopped after " + deadLetters(total.getRedriven() + total.getProduced())
+                                    + ", and can be repeated: " + failure.message());
         }
         return total;
     }

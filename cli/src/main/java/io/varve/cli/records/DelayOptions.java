@@ -40,7 +40,8 @@ final class DelayOptions {
         }
         Instant at = Position.parseTime(deliverAt, Instant.now())
                 .orElseThrow(() -> CommandFailure.usage(
-                        "'" + deliverAt + "' is not a date: write 2026-01-31T12:00:00Z, 2026-01-31 (UTC) or a Unix time",
+                        "'" + deliverAt
+                                + "' is not a date: write 2026-01-31T12:00:00Z, 2026-01-31 (UTC) or a Unix time",
                         "for a time from now, use --delay 10m"));
         return () -> at;
     }

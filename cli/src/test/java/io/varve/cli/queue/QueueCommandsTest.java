@@ -135,7 +135,10 @@ class QueueCommandsTest {
     }
 
     private static RedriveResponse tenOfThirty(RedriveRequest request) {
-        long next = 10 + (request.getPositionsCount() == 0 ? 0 : request.getPositions(0).getOffset());
+        long next = 10
+                + (request.getPositionsCount() == 0
+                        ? 0
+                        : request.getPositions(0).getOffset());
         return RedriveResponse.newBuilder()
                 .setDeadLetterTopic("dlq.mailers")
                 .setRedriven(7)

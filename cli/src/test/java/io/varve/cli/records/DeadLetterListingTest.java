@@ -30,7 +30,13 @@ class DeadLetterListingTest {
     void shouldShowWhatProducersAndWorkersWroteAsShortPlainText() throws IOException {
         RecordPrinter printer = printer();
         ConsumerRecord<byte[], byte[]> letter = letter(
-                "k\u202e", "v".repeat(41), "topic=mails", "partition=2", "offset=7", "attempts=5", "message=a\n\u001b[2J");
+                "k\u202e",
+                "v".repeat(41),
+                "topic=mails",
+                "partition=2",
+                "offset=7",
+                "attempts=5",
+                "message=a\n\u001b[2J");
 
         printer.print(new ReadRecord(letter, new ReadRecord.Log(0, 1, 1), 0));
         printer.end();

@@ -68,6 +68,7 @@ class QueueEndTest {
         nanos.addAndGet(TIMEOUT.toNanos());
 
         assertThatThrownBy(end::getAsBoolean)
-                .hasMessage("queue mailers has delivered no record for 1m, although it has not reached the end of mails");
+                .hasMessage(
+                        "queue mailers has delivered no record for 1m, although it has not reached the end of mails");
     }
 }

@@ -49,7 +49,9 @@ public final class DeliveryTime {
 
     private static long millis(@Nullable ByteBuffer value) {
         try {
-            return value == null ? 0 : Long.parseLong(UTF_8.decode(value.duplicate()).toString());
+            return value == null
+                    ? 0
+                    : Long.parseLong(UTF_8.decode(value.duplicate()).toString());
         } catch (NumberFormatException e) {
             return 0;
         }

@@ -136,7 +136,9 @@ public final class FakeQueue {
         }
 
         public void receive(WorkRequest request) {
-            assertThat(request.hasStart()).as("only the first message starts a stream").isNotEqualTo(isStarted);
+            assertThat(request.hasStart())
+                    .as("only the first message starts a stream")
+                    .isNotEqualTo(isStarted);
             switch (request.getRequestCase()) {
                 case START -> isStarted = true;
                 case ATTACH -> attach(request.getAttach());
@@ -211,7 +213,8 @@ public final class FakeQueue {
         }
 
         private void acknowledge(WorkAcks request) {
-            WorkConfirmation.Builder confirmation = WorkConfirmation.newBuilder().setNumber(request.getNumber());
+            WorkConfirmation.Builder confirmation =
+                    WorkConfirmation.newBuilder().setNumber(request.getNumber());
             for (int i = 0; i < request.getRangesCount(); i++) {
                 AckRange range = request.getRanges(i);
                 acks.add(range);

@@ -67,14 +67,12 @@ public final class QueueMetrics implements MultiCollector {
 
     private List<QueueTopic> topics() {
         return queues.get().stream()
-                .flatMap(queue ->
-                        queue.getPartitionsList().stream()
-                                .collect(Collectors.groupingBy(QueuePartitionDescription::getTopic))
-                                .entrySet()
-                                .stream()
-                                .map(topic -> new QueueTopic(
-                                        Labels.of("queue", queue.getQueue(), "topic", topic.getKey()),
-                                        topic.getValue())))
+                .flatMap(queue -> queue.getPartitionsList().stream()
+                        .collect(Collectors.groupingBy(QueuePartitionDescription::getTopic))
+                        .entrySet()
+                        .stream()
+                        .map(topic -> new QueueTopic(
+                                Labels.of("queue", queue.getQueue(), "topic", topic.getKey()), topic.getValue())))
                 .limit(TOPICS_MAX)
                 .toList();
     }

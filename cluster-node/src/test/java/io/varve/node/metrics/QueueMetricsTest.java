@@ -26,14 +26,17 @@ class QueueMetricsTest {
     /** Maps each row, as its name and its label values in the order of the labels' names, to its value. */
     private static Map<String, Double> rows(MultiCollector collector) {
         Map<String, Double> rows = new HashMap<>();
-        collector.collect().forEach(metric -> metric.getDataPoints().forEach(point -> {
-            String labels = point.getLabels().stream().map(Label::getValue).collect(Collectors.joining(" "));
-            rows.put(
-                    metric.getMetadata().getName() + " " + labels,
-                    point instanceof GaugeDataPointSnapshot gauge
-                            ? gauge.getValue()
-                            : ((CounterDataPointSnapshot) point).getValue());
-        }));
+        collector
+                .collect()
+                .forEach(metric -> metric.getDataPoints().forEach(point -> {
+                    String labels =
+                            point.getLabels().stream().map(Label::getValue).collect(Collectors.joining(" "));
+                    rows.put(
+                            metric.getMetadata().getName() + " " + labels,
+                            point instanceof GaugeDataPointSnapshot gauge
+                                    ? gauge.getValue()
+                                    : ((CounterDataPointSnapshot) point).getValue());
+                }));
         return rows;
     }
 

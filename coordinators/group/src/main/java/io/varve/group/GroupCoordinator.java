@@ -269,7 +269,9 @@ public final class GroupCoordinator implements AutoCloseable {
     }
 
     public CompletableFuture<GroupUse> use(String group) {
-        return read(GroupSettings.partitionOf(group), (groups, offset) -> groups.shares().use(group, offset));
+        return read(
+                GroupSettings.partitionOf(group),
+                (groups, offset) -> groups.shares().use(group, offset));
     }
 
     /** Succeeds if there is no such share group, and fails if it has members. */

@@ -254,7 +254,8 @@ class EveryRpcIT {
                     assertThat(passes(calls, method, sample))
                             .as("%s without a right", name(method))
                             .isFalse();
-                    Runnable takeBack = allowExactly(declared, method.getName().equals("ListQueues") ? QUEUE : "hidden");
+                    Runnable takeBack =
+                            allowExactly(declared, method.getName().equals("ListQueues") ? QUEUE : "hidden");
                     assertThat(passes(calls, method, sample))
                             .as("%s with its right", name(method))
                             .isTrue();

@@ -34,8 +34,8 @@ class BatchSlicerTest {
                 BatchHeader.assignLogAppendTime(batch, 0, 1_234_567);
             }
             TreeMap<Long, SampleRecord> all = readByVarve(batch);
-            BatchSlicer slicer =
-                    BatchSlicer.of(ByteBuffer.allocateDirect(5 + batch.limit()).put(5, batch, 0, batch.limit()), 5, LIMIT);
+            BatchSlicer slicer = BatchSlicer.of(
+                    ByteBuffer.allocateDirect(5 + batch.limit()).put(5, batch, 0, batch.limit()), 5, LIMIT);
 
             for (int round = 0; round < 3; round++) {
                 long[] ranges = ranges(random);

@@ -104,7 +104,8 @@ class WorkBatchesMarshallerTest {
 
     private static WorkResponse response(Random random) {
         WorkResponse.Builder response = WorkResponse.newBuilder();
-        Error error = ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_RECORD_STATE, "x".repeat(random.nextInt(200)));
+        Error error =
+                ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_RECORD_STATE, "x".repeat(random.nextInt(200)));
         switch (random.nextInt(4)) {
             case 0 -> response.getConfirmationBuilder(); // An empty message must still be written.
             case 1 ->

@@ -88,7 +88,13 @@ class GroupConfigRequestsTest {
     }
 
     private ConfigEntry described(String name) throws Exception {
-        return admin.describeConfigs(List.of(GROUP)).all().get().values().iterator().next().get(name);
+        return admin.describeConfigs(List.of(GROUP))
+                .all()
+                .get()
+                .values()
+                .iterator()
+                .next()
+                .get(name);
     }
 
     private List<ConfigResource> listed() throws Exception {

@@ -153,7 +153,9 @@ class GroupConfigCommandsTest {
                 .contains("unknown topic config")
                 .doesNotContain("nearest is \"" + name);
         assertThat(before.reasonOf(alter)).isEqualTo(ErrorReason.ERROR_REASON_INVALID_CONFIG);
-        assertThat(FeatureLevels.refusal(before.image(), "u", configs).orElseThrow().toString())
+        assertThat(FeatureLevels.refusal(before.image(), "u", configs)
+                        .orElseThrow()
+                        .toString())
                 .contains(name, "needs feature level 6", "varve cluster upgrade");
 
         assertThat(world.create("t", 1, 1, configs).error()).isEmpty();

@@ -41,8 +41,8 @@ class GroupConfigTest {
 
     @Test
     void shouldDeriveWhatOneConfigImpliesForAnother() {
-        var config = GroupConfig.of(Map.of(
-                "queue.order", "key", "queue.backoff.ms", "500", "share.auto.offset.reset", "by_duration:PT1H"));
+        var config = GroupConfig.of(
+                Map.of("queue.order", "key", "queue.backoff.ms", "500", "share.auto.offset.reset", "by_duration:PT1H"));
 
         assertThat(config.storesLocks()).isTrue();
         assertThat(config.backoffMaxMillis()).isEqualTo(500);

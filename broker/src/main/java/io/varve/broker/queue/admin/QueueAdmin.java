@@ -174,9 +174,11 @@ public final class QueueAdmin {
     }
 
     private void check(List<String> queues) {
-        FeatureLevels.queueRefusal(cluster.image()).ifPresent(refusal -> { // Q23
-            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
-        });
+        FeatureLevels.queueRefusal(cluster.image())
+                .ifPresent(
+                        refusal -> { // Q23
+                            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
+                        });
         if (queues.isEmpty() || queues.size() > MAX_ITEMS) {
             throw AdminErrors.invalid(
                     "the request must name 1 to " + MAX_ITEMS + " queues, but names " + queues.size());

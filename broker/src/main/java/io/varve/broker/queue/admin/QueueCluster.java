@@ -129,7 +129,8 @@ record QueueCluster(
     /** As {@link PartitionQueries#find}, but fails unless every query has an answer. */
     CompletableFuture<List<OffsetResult>> findAll(Caller caller, List<OffsetQuery> queries) {
         return retrying(
-                caller, () -> offsets.find(queries, queryTimeout(caller)).thenApply(found -> {
+                caller,
+                () -> offsets.find(queries, queryTimeout(caller)).thenApply(found -> {
                     for (OffsetResult one : found) {
                         if (one.hasError()) {
                             throw new BrokerException(one.getError());

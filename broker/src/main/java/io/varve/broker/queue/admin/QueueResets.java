@@ -93,8 +93,8 @@ record QueueResets(QueueCluster cluster, QueueDescriptions descriptions, GroupCo
             }
         }
         return closeUnused(caller, queue, partitions)
-                .thenCompose(
-                        closed -> cluster.retrying(caller, () -> cluster.states().start(starts.build())));
+                .thenCompose(closed ->
+                        cluster.retrying(caller, () -> cluster.states().start(starts.build())));
     }
 
     /**
@@ -107,8 +107,8 @@ record QueueResets(QueueCluster cluster, QueueDescriptions descriptions, GroupCo
         CompletableFuture<Void> stateDeleted = cluster.existing(caller, queue)
                 .thenCompose(stored -> closeUnused(
                         caller, queue, partitions(queue, topics.isEmpty() ? cluster.topics(stored) : topics)))
-                .thenCompose(
-                        closed -> cluster.retrying(caller, () -> cluster.states().delete(request.build())));
+                .thenCompose(closed ->
+                        cluster.retrying(caller, () -> cluster.states().delete(request.build())));
         if (!topics.isEmpty()) {
             return stateDeleted;
         }
@@ -136,9 +136,9 @@ record QueueResets(QueueCluster cluster, QueueDescriptions descriptions, GroupCo
                         image.partition(one.topicId(), one.partition())
                                 .map(PartitionImage::leader)
                                 .filter(leader -> leader != 0)
-                                .ifPresent(leader -> byLeader.computeIfAbsent(
-                                                leader, node -> QueueStateKeys.newBuilder())
-                                        .addKeys(StateMessages.key(one)));
+                                .ifPresent(
+                                        leader -> byLeader.computeIfAbsent(leader, node -> QueueStateKeys.newBuilder())
+                                                .addKeys(StateMessages.key(one)));
                     }
                     List<CompletableFuture<AdministerQueueLeaderResponse>> calls = new ArrayList<>();
                     byLeader.forEach((leader, keys) -> calls.add(cluster.askLeader(

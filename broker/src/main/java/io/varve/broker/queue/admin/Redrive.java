@@ -133,7 +133,8 @@ final class Redrive {
                     Iterator<CommittedOffset> progress = committed.iterator();
                     Iterator<OffsetResult> offsets = found.iterator();
                     for (RedrivePosition one : wanted.values()) {
-                        long start = Math.max(progress.next().getOffset(), offsets.next().getOffset());
+                        long start = Math.max(
+                                progress.next().getOffset(), offsets.next().getOffset());
                         long end = Math.min(one.getEndOffset(), offsets.next().getOffset());
                         addLeft(one.getPartition(), Math.max(start, one.getOffset()), end, offsets.next());
                     }
@@ -144,8 +145,12 @@ final class Redrive {
         Map<Integer, RedrivePosition> wanted = new TreeMap<>();
         for (RedrivePosition one : request.getPositionsList()) {
             if (deadLetters.partition(one.getPartition()).isEmpty()) {
-                throw AdminErrors.invalid("the dead-letter topic %s has %d partitions, but a position names partition %d"
-                        .formatted(deadLetters.name(), deadLetters.partitions().size(), one.getPartition()));
+                throw AdminErrors.invalid(
+                        "the dead-letter topic %s has %d partitions, but a position names partition %d"
+                                .formatted(
+                                        deadLetters.name(),
+                                        deadLetters.partitions().size(),
+                                        one.getPartition()));
             }
             wanted.put(one.getPartition(), one);
         }

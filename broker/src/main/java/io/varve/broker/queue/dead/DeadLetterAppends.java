@@ -8,7 +8,6 @@ import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PendingAppend;
 import io.varve.broker.data.TopicAccess;
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.security.Caller;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ForwardBatchRequest;
 import io.varve.proto.internal.v1.ForwardBatchResponse;

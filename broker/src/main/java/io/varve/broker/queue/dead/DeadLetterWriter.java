@@ -90,7 +90,8 @@ public final class DeadLetterWriter {
             QueuePartition source, String topic, List<DeadRecord> records, @Nullable DeadLetterBatch previous) {
         List<DeadRecord> candidates = List.copyOf(records.subList(0, Math.min(records.size(), RECORDS_MAX)));
         return onCallThread(() -> {
-            var target = DeadLetterTarget.named(image.get(), source, topic, plane.limits().maxBatchBytes());
+            var target = DeadLetterTarget.named(
+                    image.get(), source, topic, plane.limits().maxBatchBytes());
             DeadLetter.Source letters = letters(source, target);
             target.requireRoom(letters.headersBytes(candidates.get(0)));
             Prefix prefix = new Prefix(letters, target);
@@ -136,7 +137,8 @@ public final class DeadLetterWriter {
                         "the topic of the dead records of queue " + source.queue() + " was deleted"));
     }
 
-    private CompletableFuture<Void> read(DeadLetter.Source letters, List<DeadRecord> records, OriginalReader.Sink sink) {
+    private CompletableFuture<Void> read(
+            DeadLetter.Source letters, List<DeadRecord> records, OriginalReader.Sink sink) {
         boolean copiesRecords =
                 image.get().groupConfig(letters.partition().queue()).copiesDeadRecords();
         CompletableFuture<Void> done = limited(new CompletableFuture<>());

@@ -40,7 +40,11 @@ final class OriginalReader {
 
     /** @param done completes after the last dead letter; if it is completed from outside, reading stops */
     OriginalReader(
-            DataPlane plane, DeadLetter.Source source, List<DeadRecord> records, Sink sink, CompletableFuture<Void> done) {
+            DataPlane plane,
+            DeadLetter.Source source,
+            List<DeadRecord> records,
+            Sink sink,
+            CompletableFuture<Void> done) {
         this.plane = plane;
         this.source = source;
         this.records = records;
@@ -124,7 +128,8 @@ final class OriginalReader {
     }
 
     private void onFailed(Throwable cause, boolean wasAlone) {
-        ErrorReason reason = cause instanceof BrokerException known ? known.error().getReason() : null;
+        ErrorReason reason =
+                cause instanceof BrokerException known ? known.error().getReason() : null;
         if (reason == ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE) {
             omit(Omission.DELETED); // Q12
         } else if (reason != ErrorReason.ERROR_REASON_CORRUPT_MESSAGE && !(cause instanceof CodecMissingException)) {

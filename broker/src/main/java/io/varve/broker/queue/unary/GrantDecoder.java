@@ -49,8 +49,8 @@ final class GrantDecoder {
             } catch (InvalidBatchException e) { // Q10
                 String reason = "the record's batch cannot be read: " + e.getMessage();
                 for (long offset : wanted.keySet()) {
-                    others.add(new Ack(
-                            offset, offset, Ack.Action.REJECT, acquired.receipt(), Ack.DEFAULT_MILLIS, reason));
+                    others.add(
+                            new Ack(offset, offset, Ack.Action.REJECT, acquired.receipt(), Ack.DEFAULT_MILLIS, reason));
                 }
                 wanted.clear();
             }
@@ -74,7 +74,8 @@ final class GrantDecoder {
             if (deliveryCount == null) {
                 continue;
             }
-            var receipt = new TextReceipt(acquired.topicId(), acquired.partition(), record.offset(), acquired.receipt());
+            var receipt =
+                    new TextReceipt(acquired.topicId(), acquired.partition(), record.offset(), acquired.receipt());
             ReceivedRecord received = ReceivedRecord.newBuilder()
                     .setRecord(StoredRecords.of(record, BatchHeader.partitionLeaderEpoch(batch, 0)))
                     .setPartition(acquired.partition())

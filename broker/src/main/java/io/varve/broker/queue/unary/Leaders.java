@@ -92,7 +92,8 @@ final class Leaders {
     }
 
     /** A peer call that starts on the thread of a client's call is cancelled with it, and would lose the locks in its response. */
-    private <R extends Message> CompletableFuture<R> forward(int node, Message request, Class<R> type, Duration timeout) {
+    private <R extends Message> CompletableFuture<R> forward(
+            int node, Message request, Class<R> type, Duration timeout) {
         return CompletableFuture.completedFuture(request)
                 .thenComposeAsync(
                         same -> peers.forward(node, same, type, timeout, Outcome.OUTCOME_INDETERMINATE), calls);

@@ -183,7 +183,8 @@ public final class ReceiveCall implements AutoCloseable {
             return;
         }
         var answer = ReceiveResponse.newBuilder().addAllRecords(records);
-        long bytes = records.stream().mapToLong(ReceivedRecord::getSerializedSize).sum();
+        long bytes =
+                records.stream().mapToLong(ReceivedRecord::getSerializedSize).sum();
         memory.sending(bytes);
         response.complete(answer.setThrottleMs(caller.consumed(bytes)).build()); // Q22
     }

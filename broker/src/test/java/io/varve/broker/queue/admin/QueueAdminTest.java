@@ -313,7 +313,8 @@ class QueueAdminTest {
         assertThat(refusal(admin.resetQueue(root(), resetTo(1).build())).getReason())
                 .isEqualTo(ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND);
         fixture.create();
-        var twice = resetTo(1).addResets(OffsetReset.newBuilder().setTopic(TOPIC).setEnd(true));
+        var twice =
+                resetTo(1).addResets(OffsetReset.newBuilder().setTopic(TOPIC).setEnd(true));
 
         assertThat(refusal(admin.resetQueue(root(), twice.build())).getMessage())
                 .contains("orders:0 more than once");

@@ -186,8 +186,10 @@ class DeadLetterWriterTest {
         DeadLetterBatch batch = writer.plan(SOURCE, "dlq", dead(0), null).join();
 
         Error unreachable = refusal(() -> writer.copy(SOURCE, batch, dead(0)));
-        peers.script(2, request -> DeadLetterAppends.append(node.plane, (ForwardBatchRequest) request)
-                .join());
+        peers.script(
+                2,
+                request -> DeadLetterAppends.append(node.plane, (ForwardBatchRequest) request)
+                        .join());
         writer.copy(SOURCE, batch, dead(0)).join();
 
         assertThat(unreachable.getReason()).isEqualTo(ErrorReason.ERROR_REASON_NETWORK_EXCEPTION);
@@ -226,7 +228,8 @@ class DeadLetterWriterTest {
         Error missing = refusal(() -> writer.plan(SOURCE, "dlq", dead(0), null));
 
         assertThat(missing.getMessage())
-                .isEqualTo("the dead-letter topic dlq of queue mailers does not exist, so dead records wait until it does");
+                .isEqualTo(
+                        "the dead-letter topic dlq of queue mailers does not exist, so dead records wait until it does");
         assertThat(missing.getHint()).endsWith("varve topic create dlq -c " + ENABLE + "=true");
         assertThat(refusal(() -> writer.plan(SOURCE, "plain", dead(0), null)).getMessage())
                 .endsWith("because its " + ENABLE + " is false");
@@ -316,7 +319,8 @@ class DeadLetterWriterTest {
     private static Map<String, String> headers(StoredRecord letter) {
         Map<String, String> headers = new HashMap<>();
         letter.getHeadersList()
-                .forEach(header -> headers.put(header.getKey(), header.getValue().toStringUtf8()));
+                .forEach(
+                        header -> headers.put(header.getKey(), header.getValue().toStringUtf8()));
         return headers;
     }
 }

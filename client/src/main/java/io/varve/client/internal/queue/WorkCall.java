@@ -97,8 +97,8 @@ final class WorkCall extends ClientCall.Listener<WorkBatches> {
             case DETACHED -> {
                 WorkDetached detached = response.getDetached();
                 ErrorDetails error = learn(detached.getError());
-                worker.event(
-                        (core, now) -> core.detached(stream, detached.getTopicId(), detached.getPartition(), error, now));
+                worker.event((core, now) ->
+                        core.detached(stream, detached.getTopicId(), detached.getPartition(), error, now));
             }
             case RESPONSE_NOT_SET -> {}
         }

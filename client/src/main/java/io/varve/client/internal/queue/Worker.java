@@ -245,7 +245,8 @@ final class Worker implements Cluster.News {
                     if (metadata != null) {
                         learn(metadata);
                     } else {
-                        ErrorDetails error = ClientContext.asVarveException(failure).details();
+                        ErrorDetails error =
+                                ClientContext.asVarveException(failure).details();
                         event((core, now) -> {
                             core.metadataFailed(topic, error, now);
                             if (error.retriable()) {
@@ -267,7 +268,9 @@ final class Worker implements Cluster.News {
         try {
             core.pause(true);
             // Each decision has its own timeout, but the application may still be making new ones.
-            await(() -> core.unconfirmed() == 0, context.settings().requestTimeout().toNanos());
+            await(
+                    () -> core.unconfirmed() == 0,
+                    context.settings().requestTimeout().toNanos());
             core.close(now());
             await(calls::isEmpty, STREAMS_END_NANOS);
             calls.values().forEach(WorkCall::cancel);

@@ -37,8 +37,8 @@ final class Acknowledgements {
     private static final int MAX_RANGES_PER_MESSAGE = 256;
 
     private static final Backoff PAUSES = Backoff.upToMillis(500);
-    private static final Comparator<Decision> BY_RECORD = Comparator.<Decision>comparingLong(d -> d.job().lease.number)
-            .thenComparingLong(d -> d.job().offset);
+    private static final Comparator<Decision> BY_RECORD =
+            Comparator.<Decision>comparingLong(d -> d.job().lease.number).thenComparingLong(d -> d.job().offset);
 
     private final WorkerSettings settings;
     private final WorkerPort port;
@@ -191,7 +191,8 @@ final class Acknowledgements {
             } else if (range.retryAtNanos > now) {
                 enqueue(range);
             } else {
-                byStream.computeIfAbsent(leader.stream, stream -> new ArrayList<>()).add(range);
+                byStream.computeIfAbsent(leader.stream, stream -> new ArrayList<>())
+                        .add(range);
             }
         }
         byStream.forEach(this::send);

@@ -10,7 +10,12 @@ import org.jspecify.annotations.Nullable;
  * @param delayMillis for a release, the delay before the next delivery, or {@link #BACK_OFF}
  * @param waiter what the shell needs to report the outcome; null for a renewal by the core itself
  */
-public record Decision(Job job, AckAction action, long delayMillis, String reason, @Nullable Object waiter) {
+public record Decision(
+        Job job,
+        AckAction action,
+        long delayMillis,
+        String reason,
+        @Nullable Object waiter) {
     public static final long BACK_OFF = -1;
 
     /** Returns whether this decision and the next one can be sent as one range. */

@@ -42,7 +42,9 @@ class WorkerCoreTest {
             assertThat(sim.locked()).isOne();
         }
 
-        assertThat(sim.acks(AckAction.ACK_ACTION_RETURN)).as("the surplus of the start").isEqualTo(2);
+        assertThat(sim.acks(AckAction.ACK_ACTION_RETURN))
+                .as("the surplus of the start")
+                .isEqualTo(2);
         assertThat(sim.started.subList(1, 10).stream().map(Job::partition).sorted())
                 .containsExactly(0, 0, 0, 1, 1, 1, 2, 2, 2);
     }
@@ -70,7 +72,8 @@ class WorkerCoreTest {
         sim.run(11 * SECOND);
 
         assertThat(sim.core.flush(sim.now)).isEqualTo(WorkerCore.NEVER);
-        assertThat(sim.queue.sessions()).allSatisfy(session -> assertThat(session.credit).isBetween(1, 16));
+        assertThat(sim.queue.sessions())
+                .allSatisfy(session -> assertThat(session.credit).isBetween(1, 16));
     }
 
     @Test

@@ -116,7 +116,10 @@ final class WorkerSimulation implements WorkerPort {
     }
 
     static WorkPartition name(int partition) {
-        return WorkPartition.newBuilder().setTopicId(Uuids.toBytes(TOPIC)).setPartition(partition).build();
+        return WorkPartition.newBuilder()
+                .setTopicId(Uuids.toBytes(TOPIC))
+                .setPartition(partition)
+                .build();
     }
 
     void addPartition() {
@@ -200,7 +203,9 @@ final class WorkerSimulation implements WorkerPort {
             core.detached(stream, detached.getTopicId(), detached.getPartition(), Errors.of(detached.getError()), now);
         } else {
             Map<Integer, ErrorDetails> refused = new HashMap<>();
-            response.getConfirmation().getRefusedList().forEach(r -> refused.put(r.getIndex(), Errors.of(r.getError())));
+            response.getConfirmation()
+                    .getRefusedList()
+                    .forEach(r -> refused.put(r.getIndex(), Errors.of(r.getError())));
             core.confirmed(response.getConfirmation().getNumber(), refused, now);
         }
     }
@@ -227,20 +232,25 @@ final class WorkerSimulation implements WorkerPort {
     @Override
     public void refresh(String topic) {
         Error missing = ErrorReasons.error(ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION, "no topic t");
-        at(now + latency(), () -> core.metadata(
-                topicExists
-                        ? new TopicView("t", TOPIC, null, leaders, 1 << 20)
-                        : new TopicView("t", null, Errors.of(missing), List.of(), 0),
-                now));
+        at(
+                now + latency(),
+                () -> core.metadata(
+                        topicExists
+                                ? new TopicView("t", TOPIC, null, leaders, 1 << 20)
+                                : new TopicView("t", null, Errors.of(missing), List.of(), 0),
+                        now));
     }
 
     @Override
     public void completed(List<Decision> completed, @Nullable ErrorDetails error) {
         for (Decision decision : completed) {
-            assertThat(outcomes.put(decision, Optional.ofNullable(error))).as("an earlier outcome").isNull();
+            assertThat(outcomes.put(decision, Optional.ofNullable(error)))
+                    .as("an earlier outcome")
+                    .isNull();
             Job job = decision.job();
             if (error == null && decision.action() == AckAction.ACK_ACTION_ACCEPT) {
-                assertThat(queue.entries(name(job.partition())).get((int) job.offset()).isDone).isTrue(); // Q5
+                assertThat(queue.entries(name(job.partition())).get((int) job.offset()).isDone)
+                        .isTrue(); // Q5
             }
         }
     }

@@ -81,12 +81,14 @@ public final class ShareGroups {
             return new GroupUse(
                     GroupUse.Type.SHARE, describe(group, offset).members().size());
         }
-        var consumer = groups.shard().consumerGroupDescribe(List.of(group), offset).get(0);
+        var consumer =
+                groups.shard().consumerGroupDescribe(List.of(group), offset).get(0);
         if (consumer.errorCode() == Errors.NONE.code()) {
             return new GroupUse(GroupUse.Type.CONSUMER, consumer.members().size());
         }
         var caller = new KafkaCaller(GroupClient.NODE, ApiKeys.DESCRIBE_GROUPS);
-        var classic = groups.shard().describeGroups(caller, List.of(group), offset).get(0);
+        var classic =
+                groups.shard().describeGroups(caller, List.of(group), offset).get(0);
         return classic.errorCode() == Errors.NONE.code()
                 ? new GroupUse(GroupUse.Type.CONSUMER, classic.members().size())
                 : GroupUse.NONE;

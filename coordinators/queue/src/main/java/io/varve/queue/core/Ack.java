@@ -11,7 +11,12 @@ import org.jspecify.annotations.Nullable;
  * @param reason why the records failed; may be empty
  */
 public record Ack(
-        long firstOffset, long lastOffset, Action action, @Nullable Receipt receipt, long millis, String reason) {
+        long firstOffset,
+        long lastOffset,
+        Action action,
+        @Nullable Receipt receipt,
+        long millis,
+        String reason) {
     public static final long DEFAULT_MILLIS = -1;
 
     public enum Action {

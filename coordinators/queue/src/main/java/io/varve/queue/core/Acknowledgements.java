@@ -107,7 +107,8 @@ final class Acknowledgements {
     private static boolean appliesTo(Run run, Ack ack, @Nullable Worker holder) {
         if (run.state == Run.State.ACQUIRED) { // Q6
             Run.Lock lock = run.lock();
-            return lock.isDelivered() && (holder == null ? lock.receipt().equals(ack.receipt()) : lock.holder() == holder);
+            return lock.isDelivered()
+                    && (holder == null ? lock.receipt().equals(ack.receipt()) : lock.holder() == holder);
         }
         // Q8: a late accept
         return holder == null && ack.action() == Ack.Action.ACCEPT && run.isWaiting() && run.order != Run.Order.BLOCKED;
@@ -125,7 +126,8 @@ final class Acknowledgements {
                 case ACCEPT -> transitions.finish(run, Outcome.ACCEPTED);
                 case REJECT -> transitions.kill(run, Outcome.REJECTED, reason(ack, "the worker rejected the record"));
                 case RELEASE ->
-                    transitions.fail(run, Outcome.RELEASED, ack.millis(), reason(ack, "the worker released the record"));
+                    transitions.fail(
+                            run, Outcome.RELEASED, ack.millis(), reason(ack, "the worker released the record"));
                 case RETURN -> transitions.giveBack(run);
                 case RENEW -> renew(run, ack.millis());
             }

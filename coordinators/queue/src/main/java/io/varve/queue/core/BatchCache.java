@@ -62,7 +62,8 @@ final class BatchCache {
     /** Drops what exceeds the size limit, the highest offsets first, or everything if no worker has taken records for a while. */
     void trim() {
         long idleMillis = context.steadyMillis - usedMillis;
-        if (bytes > 0 && idleMillis >= IDLE_MILLIS_IF_SHORT
+        if (bytes > 0
+                && idleMillis >= IDLE_MILLIS_IF_SHORT
                 && (idleMillis >= IDLE_MILLIS || context.port.isMemoryShort())) {
             clear();
         }

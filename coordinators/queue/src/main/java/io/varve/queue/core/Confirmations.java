@@ -96,7 +96,9 @@ final class Confirmations {
 
     private static void failUpTo(long arrivalMillis, Deque<Entry> entries, Error error, Outcome outcome) {
         while (!entries.isEmpty() && entries.getFirst().arrivalMillis() <= arrivalMillis) {
-            entries.removeFirst().call().fail(error.toBuilder().setOutcome(outcome).build());
+            entries.removeFirst()
+                    .call()
+                    .fail(error.toBuilder().setOutcome(outcome).build());
         }
     }
 }

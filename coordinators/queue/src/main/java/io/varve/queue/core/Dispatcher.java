@@ -94,7 +94,9 @@ final class Dispatcher {
         if (departure == QueueCore.Departure.KEEP_LOCKS) {
             return;
         }
-        for (Run run : table.acquired.stream().filter(one -> one.lock().holder() == worker).toList()) {
+        for (Run run : table.acquired.stream()
+                .filter(one -> one.lock().holder() == worker)
+                .toList()) {
             if (departure == QueueCore.Departure.LOST) { // Q7
                 transitions.fail(run, Outcome.CONNECTION_LOST, Ack.DEFAULT_MILLIS, "the worker's connection ended");
             } else {
@@ -205,7 +207,9 @@ final class Dispatcher {
 
     private static void add(List<Grant.Range> ranges, Grant.Range next) {
         Grant.Range last = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1);
-        if (last != null && last.lastOffset() + 1 == next.firstOffset() && last.deliveryCount() == next.deliveryCount()) {
+        if (last != null
+                && last.lastOffset() + 1 == next.firstOffset()
+                && last.deliveryCount() == next.deliveryCount()) {
             ranges.set(ranges.size() - 1, new Grant.Range(last.firstOffset(), next.lastOffset(), next.deliveryCount()));
         } else {
             ranges.add(next);

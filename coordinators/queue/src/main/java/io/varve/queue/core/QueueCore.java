@@ -261,8 +261,14 @@ public final class QueueCore {
                         table.records(Run.State.AVAILABLE) - ready,
                         table.records(Run.State.DEAD)),
                 new QueueStatus.Totals(
-                        deadLetters.discarded(), retention.expired(), dispatcher.deliveries(), transitions.expiredLocks()),
-                table.acquired.stream().limit(LISTED_LOCKS).map(this::describeLock).toList(),
+                        deadLetters.discarded(),
+                        retention.expired(),
+                        dispatcher.deliveries(),
+                        transitions.expiredLocks()),
+                table.acquired.stream()
+                        .limit(LISTED_LOCKS)
+                        .map(this::describeLock)
+                        .toList(),
                 stall(),
                 latestError() == null ? deadLetters.error() : latestError());
     }
@@ -279,7 +285,8 @@ public final class QueueCore {
             return new QueueStatus.Stall(
                     phase == Phase.OPEN ? QueueStatus.Cause.LOCK_LIMIT : QueueStatus.Cause.OPENING, -1);
         }
-        boolean isKeyed = head.bound() != QueueStatus.Cause.NONE && context.settings.mode().isOrdered();
+        boolean isKeyed = head.bound() != QueueStatus.Cause.NONE
+                && context.settings.mode().isOrdered();
         return new QueueStatus.Stall(head.bound(), isKeyed ? table.longestKeyOffset() : -1);
     }
 

@@ -54,7 +54,8 @@ final class RetryReader {
     void onRead(List<? extends QueueBatch> batches) {
         long start = readOffset;
         readOffset = NONE;
-        long position = batches.isEmpty() ? start : Math.min(start, batches.get(0).baseOffset());
+        long position =
+                batches.isEmpty() ? start : Math.min(start, batches.get(0).baseOffset());
         for (QueueBatch batch : batches) {
             if (batch.contents() instanceof BatchContents.Scanned scanned) {
                 position = match(batch, scanned, position);

@@ -40,10 +40,15 @@ final class Run {
     Order order = Order.FREE;
     int failures;
     long dueMillis; // on the wall clock; 0 unless the run is delayed
-    @Nullable Lock lock;
+
+    @Nullable
+    Lock lock;
+
     String reason = "";
     long keyHash; // not 0 only for a single record of an ordered queue
-    @Nullable Run nextOfKey;
+
+    @Nullable
+    Run nextOfKey;
 
     Run(long first, long last) {
         this.first = first;

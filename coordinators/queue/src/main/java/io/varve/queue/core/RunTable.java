@@ -225,14 +225,13 @@ final class RunTable {
 
     /** Adds a run to the indexes and counts if the sign is 1, and removes it if the sign is -1. */
     private void index(Run run, int sign) {
-        NavigableSet<Run> byState =
-                switch (run.state) {
-                    case AVAILABLE -> run.order == Run.Order.FREE ? ready : null;
-                    case DELAYED -> delayed;
-                    case ACQUIRED -> acquired;
-                    case DEAD -> dead;
-                    case DONE -> throw new IllegalStateException("the record at offset " + run.first + " is done");
-                };
+        NavigableSet<Run> byState = switch (run.state) {
+            case AVAILABLE -> run.order == Run.Order.FREE ? ready : null;
+            case DELAYED -> delayed;
+            case ACQUIRED -> acquired;
+            case DEAD -> dead;
+            case DONE -> throw new IllegalStateException("the record at offset " + run.first + " is done");
+        };
         if (byState != null) {
             update(byState, run, sign);
         }

@@ -46,7 +46,11 @@ final class PendingFetch {
     /** The first grant may have any size, so that a large batch cannot block a worker. */
     Demand demand(QueuePartition partition, long roomBytes) {
         long bytesLeft = Math.min(Math.max(1, request.bytes()) - bytes, roomBytes);
-        if (isEnding || hasSuspect || records >= request.records() || bytesLeft <= 0 || partitions.contains(partition)) {
+        if (isEnding
+                || hasSuspect
+                || records >= request.records()
+                || bytesLeft <= 0
+                || partitions.contains(partition)) {
             return Demand.NONE;
         }
         return new Demand(

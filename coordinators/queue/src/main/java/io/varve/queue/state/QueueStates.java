@@ -155,7 +155,8 @@ public final class QueueStates implements StateMachine {
                     name(partition) + ": the state epoch " + stateEpoch + " has ended, because the state was "
                             + (stored == null
                                     ? "deleted"
-                                    : "opened or reset in epoch " + stored.head().getStateEpoch()));
+                                    : "opened or reset in epoch "
+                                            + stored.head().getStateEpoch()));
         }
         return stored;
     }

@@ -51,7 +51,8 @@ public sealed interface StateRecord extends Entry {
     }
 
     /** @param bytes a serialized {@link QueuePage}, which is never parsed here; null for a tombstone */
-    record Page(QueuePartition partition, long number, @Nullable ByteString bytes) implements StateRecord {
+    record Page(
+            QueuePartition partition, long number, @Nullable ByteString bytes) implements StateRecord {
         @Override
         public byte[] key() {
             return keyOf(partition).setPage(number).build().toByteArray();

@@ -118,7 +118,8 @@ final class CoreHarness implements QueuePort {
             List<Long> offsets = new ArrayList<>();
             for (; reported < grants.size(); reported++) {
                 for (Grant.Range range : grants.get(reported).ranges()) {
-                    LongStream.rangeClosed(range.firstOffset(), range.lastOffset()).forEach(offsets::add);
+                    LongStream.rangeClosed(range.firstOffset(), range.lastOffset())
+                            .forEach(offsets::add);
                 }
             }
             wanted = 0;
@@ -251,14 +252,20 @@ final class CoreHarness implements QueuePort {
 
     @Override
     public void open() {
-        head = head.toBuilder().setStateEpoch(head.getStateEpoch() + 1).setSequence(0).build();
+        head = head.toBuilder()
+                .setStateEpoch(head.getStateEpoch() + 1)
+                .setSequence(0)
+                .build();
         answer(asking -> asking.onOpened(head, pages));
     }
 
     @Override
     public void write(QueueHead next, SortedMap<Long, QueuePage> changed) {
         writes.add(next);
-        assertThat(changed.values().stream().mapToInt(QueuePage::getSerializedSize).sum() + next.getSerializedSize())
+        assertThat(changed.values().stream()
+                                .mapToInt(QueuePage::getSerializedSize)
+                                .sum()
+                        + next.getSerializedSize())
                 .isLessThan(256 << 10);
         if (next.getStateEpoch() != head.getStateEpoch()) {
             Error fenced = ErrorReasons.error(ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH, "fenced");

@@ -60,7 +60,10 @@ class DeadLettersTest extends CoreFixture {
         queue.advance(1_000);
 
         assertThat(appends[0]).isEqualTo(6);
-        assertThat(queue.deadLetters).extracting(DeadRecord::offset).hasSize(1_200).doesNotHaveDuplicates();
+        assertThat(queue.deadLetters)
+                .extracting(DeadRecord::offset)
+                .hasSize(1_200)
+                .doesNotHaveDuplicates();
         assertThat(queue.pages).isEmpty();
     }
 

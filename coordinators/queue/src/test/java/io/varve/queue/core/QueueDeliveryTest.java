@@ -168,7 +168,8 @@ class QueueDeliveryTest extends CoreFixture {
 
         assertThat(answer.errors).containsOnlyKeys(0, 1);
         assertThat(queue.core.status().records().acquired()).isEqualTo(3);
-        assertThat(queue.send(worker, Ack.of(0, 1, Ack.Action.ACCEPT, null)).errors).isEmpty();
+        assertThat(queue.send(worker, Ack.of(0, 1, Ack.Action.ACCEPT, null)).errors)
+                .isEmpty();
     }
 
     @Test

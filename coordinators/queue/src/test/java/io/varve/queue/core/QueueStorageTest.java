@@ -135,7 +135,8 @@ class QueueStorageTest extends CoreFixture {
         queue.truncatedTo = 2;
         var next = failOver();
 
-        assertThat(reason(worker.ack(0, 0, Ack.Action.ACCEPT))).isEqualTo(ErrorReason.ERROR_REASON_INVALID_RECORD_STATE);
+        assertThat(reason(worker.ack(0, 0, Ack.Action.ACCEPT)))
+                .isEqualTo(ErrorReason.ERROR_REASON_INVALID_RECORD_STATE);
         assertThat(next.take(9)).containsExactlyInAnyOrder(0L, 2L, 3L);
     }
 
@@ -147,6 +148,7 @@ class QueueStorageTest extends CoreFixture {
 
         failOver().take(1);
 
-        assertThat(reason(worker.ack(1, 1, Ack.Action.ACCEPT))).isEqualTo(ErrorReason.ERROR_REASON_INVALID_RECORD_STATE);
+        assertThat(reason(worker.ack(1, 1, Ack.Action.ACCEPT)))
+                .isEqualTo(ErrorReason.ERROR_REASON_INVALID_RECORD_STATE);
     }
 }

@@ -172,8 +172,7 @@ class LeaderCoresTest {
     void shouldOpenACoreForALateAcceptAndForARedrive() {
         leader.append(0, 1);
         TestClient worker = new TestClient(leader, 0).credit(1);
-        assertThat(worker.acknowledge(0, 0, RELEASE, false))
-                .isCompletedWithValue("ok");
+        assertThat(worker.acknowledge(0, 0, RELEASE, false)).isCompletedWithValue("ok");
         leader.run(() -> worker.session.close(Departure.KEEP_LOCKS));
         pass(12);
 

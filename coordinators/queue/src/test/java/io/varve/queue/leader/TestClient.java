@@ -20,7 +20,8 @@ final class TestClient implements WorkerSession.Client {
     long roomBytes = Long.MAX_VALUE;
 
     /** Of the latest grant. */
-    @Nullable Receipt receipt;
+    @Nullable
+    Receipt receipt;
 
     int lockMillis;
     private final TestLeader leader;

@@ -42,9 +42,16 @@ final class TestLeader implements LeaderHost {
         long endOffset;
         int leaderEpoch = 1;
         int opens;
-        @Nullable Error refusal;
-        @Nullable Error openFailure;
-        @Nullable Error writeFailure;
+
+        @Nullable
+        Error refusal;
+
+        @Nullable
+        Error openFailure;
+
+        @Nullable
+        Error writeFailure;
+
         boolean isBroken;
 
         Log(int number) {

@@ -24,11 +24,18 @@ final class AcksStay extends QueueInvariant {
                 .put(after.head().getStateEpoch(), after);
         long end = after.head().getEndOffset();
         if (end < before.head().getEndOffset()) {
-            fail(history, end, "is unread again, after the end offset " + before.head().getEndOffset() + " was stored");
+            fail(
+                    history,
+                    end,
+                    "is unread again, after the end offset " + before.head().getEndOffset() + " was stored");
         }
         for (long offset : after.unfinished().keySet()) {
             if (before.isDone(offset) || (before.isDead(offset) && !after.isDead(offset))) {
-                fail(history, offset, "was stored as done or dead, and is now " + after.unfinished().get(offset));
+                fail(
+                        history,
+                        offset,
+                        "was stored as done or dead, and is now "
+                                + after.unfinished().get(offset));
             }
         }
     }
@@ -42,7 +49,8 @@ final class AcksStay extends QueueInvariant {
             fail(
                     history,
                     acquisition.offset(),
-                    "is acquired with " + acquisition.receipt() + ", but was done or dead in state epoch " + known.getKey());
+                    "is acquired with " + acquisition.receipt() + ", but was done or dead in state epoch "
+                            + known.getKey());
         }
     }
 

@@ -40,7 +40,10 @@ final class FailuresStay extends QueueInvariant {
         if (run != null && run.getDueMs() > now) {
             fail(history, offset, "is acquired at " + now + ", but its stored due time is " + run.getDueMs());
         } else if (acquisition.deliveryCount() <= state.failures(offset)) {
-            fail(history, offset, "has " + state.failures(offset) + " stored failures, and is acquired as " + acquisition);
+            fail(
+                    history,
+                    offset,
+                    "has " + state.failures(offset) + " stored failures, and is acquired as " + acquisition);
         }
     }
 
@@ -54,7 +57,8 @@ final class FailuresStay extends QueueInvariant {
             fail(
                     history,
                     offset,
-                    "has delivery " + acquisition.deliveryCount() + " after " + state.failures(offset) + " stored failures");
+                    "has delivery " + acquisition.deliveryCount() + " after " + state.failures(offset)
+                            + " stored failures");
         }
     }
 
@@ -67,7 +71,12 @@ final class FailuresStay extends QueueInvariant {
 
     /** The core that gave out a lock has confirmed its release. Jitter only lengthens the back-off. */
     void released(
-            QueueHistory history, QueueHistory.State state, Acquisition lock, Ack ack, long arrivalMillis, long nowMillis) {
+            QueueHistory history,
+            QueueHistory.State state,
+            Acquisition lock,
+            Ack ack,
+            long arrivalMillis,
+            long nowMillis) {
         long offset = lock.offset();
         if (state.isSettled(offset) || truth.isExpired(history, offset)) {
             return;

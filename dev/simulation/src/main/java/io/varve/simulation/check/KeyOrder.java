@@ -17,8 +17,10 @@ final class KeyOrder extends QueueInvariant {
         predecessors(history, state, acquisition.offset())
                 .filter(earlier -> !truth.isGone(history, earlier))
                 .findFirst()
-                .ifPresent(earlier ->
-                        fail(history, acquisition.offset(), "is delivered while offset " + earlier + " of its key is unfinished"));
+                .ifPresent(earlier -> fail(
+                        history,
+                        acquisition.offset(),
+                        "is delivered while offset " + earlier + " of its key is unfinished"));
     }
 
     /** Whether an unfinished record may hold back this one. */
@@ -30,7 +32,8 @@ final class KeyOrder extends QueueInvariant {
         ByteBuffer key = history.settings.mode().isOrdered() ? key(history, offset) : null;
         return key == null
                 ? Stream.empty()
-                : state.unfinished().headMap(offset).keySet().stream().filter(earlier -> key.equals(key(history, earlier)));
+                : state.unfinished().headMap(offset).keySet().stream()
+                        .filter(earlier -> key.equals(key(history, earlier)));
     }
 
     private @Nullable ByteBuffer key(QueueHistory history, long offset) {

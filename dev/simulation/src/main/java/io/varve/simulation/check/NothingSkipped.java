@@ -44,7 +44,8 @@ final class NothingSkipped extends QueueInvariant {
         QueueTruth.Stored record = truth.record(history.log, acquisition.offset());
         if (record == null
                 || isHidden(history, record)
-                || (history.settings.mode().readsCommitted() && record.outcome() == TransactionTruth.Outcome.UNDECIDED)) {
+                || (history.settings.mode().readsCommitted()
+                        && record.outcome() == TransactionTruth.Outcome.UNDECIDED)) {
             fail(history, acquisition.offset(), "is acquired, but is " + (record == null ? "not committed" : record));
         }
     }

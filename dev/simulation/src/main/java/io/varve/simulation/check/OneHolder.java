@@ -117,11 +117,14 @@ final class OneHolder extends QueueInvariant {
         Runnable confirmed = () -> {};
         for (Lock lock : locks.getOrDefault(new Place(history.partition, offset), Collections.emptyNavigableMap())
                 .values()) {
-            if (ack.receipt() == null ? lock.session != session : !lock.acquisition.receipt().equals(ack.receipt())) {
+            if (ack.receipt() == null
+                    ? lock.session != session
+                    : !lock.acquisition.receipt().equals(ack.receipt())) {
                 continue;
             }
             // Only the clock of the process that gave out the lock can be compared with its deadline.
-            boolean isHeld = lock.session == session && !lock.mayHaveEnded && arrival.steadyMillis() < lock.deadlineMillis;
+            boolean isHeld =
+                    lock.session == session && !lock.mayHaveEnded && arrival.steadyMillis() < lock.deadlineMillis;
             lock.mayHaveEnded |= ack.action() != Ack.Action.RENEW;
             lock.mayBeReturned |= ack.action() == Ack.Action.RETURN;
             if (isHeld) {
@@ -137,7 +140,8 @@ final class OneHolder extends QueueInvariant {
         if (state == null || state.head().getStateEpoch() != lock.epoch()) {
             return; // Another core may have answered.
         }
-        if (ack.action() == Ack.Action.RENEW && arrival.steadyMillis() + lock.acquisition.lockMillis() > lock.deadlineMillis) {
+        if (ack.action() == Ack.Action.RENEW
+                && arrival.steadyMillis() + lock.acquisition.lockMillis() > lock.deadlineMillis) {
             lock.extend(arrival);
         } else if (ack.action() == Ack.Action.RELEASE) {
             failures.released(history, state, lock.acquisition, ack, arrival.wallMillis(), now.latestWallMillis());

@@ -37,7 +37,11 @@ final class QueueTruth {
      * @param outcome COMMITTED if it belongs to no transaction
      */
     record Stored(
-            long batchId, boolean isControl, @Nullable ByteBuffer key, long dueMillis, TransactionTruth.Outcome outcome) {}
+            long batchId,
+            boolean isControl,
+            @Nullable ByteBuffer key,
+            long dueMillis,
+            TransactionTruth.Outcome outcome) {}
 
     /** The originals of one batch of dead letters. */
     record Copies(QueuePartition partition, List<Long> offsets) {}
@@ -65,7 +69,8 @@ final class QueueTruth {
 
     QueueHistory history(QueuePartition partition) {
         return histories.computeIfAbsent(
-                partition, absent -> new QueueHistory(partition, Objects.requireNonNull(settings.get(partition.queue()))));
+                partition,
+                absent -> new QueueHistory(partition, Objects.requireNonNull(settings.get(partition.queue()))));
     }
 
     Collection<QueueHistory> histories() {
@@ -138,7 +143,8 @@ final class QueueTruth {
 
     /** Whether the record may have expired, or a leader has found it compacted away. */
     boolean isGone(QueueHistory history, long offset) {
-        return isExpired(history, offset) || compacted.getOrDefault(history.log, Set.of()).contains(offset);
+        return isExpired(history, offset)
+                || compacted.getOrDefault(history.log, Set.of()).contains(offset);
     }
 
     // ---- exemptions

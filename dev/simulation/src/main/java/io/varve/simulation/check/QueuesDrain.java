@@ -77,7 +77,9 @@ final class QueuesDrain {
     private @Nullable String unread(QueueHistory history, QueueHistory.State state, long nowMillis) {
         int pending = state.unfinished().size();
         long end = evidence.partition(history.log).committed.endOffset();
-        for (long offset = state.head().getEndOffset(); offset < end && pending < history.settings.maxPending(); offset++) {
+        for (long offset = state.head().getEndOffset();
+                offset < end && pending < history.settings.maxPending();
+                offset++) {
             QueueTruth.Stored record = Objects.requireNonNull(truth.record(history.log, offset));
             if (truth.isGone(history, offset) || NothingSkipped.isHidden(history, record)) {
                 continue;

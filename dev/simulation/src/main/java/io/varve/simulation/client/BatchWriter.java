@@ -52,7 +52,8 @@ final class BatchWriter {
 
     /** Returns a batch of a few records whose values no other batch has. */
     Built build(LogId partition, ProducerIdAndEpoch producer, int sequence, boolean isTransactional) {
-        return build(partition, producer, sequence, isTransactional, 1 + calls.host.chance(RECORDS_MAX), () -> Label.NONE);
+        return build(
+                partition, producer, sequence, isTransactional, 1 + calls.host.chance(RECORDS_MAX), () -> Label.NONE);
     }
 
     /** Returns a batch without a producer id. */
@@ -62,7 +63,12 @@ final class BatchWriter {
     }
 
     private Built build(
-            LogId partition, ProducerIdAndEpoch producer, int sequence, boolean isTransactional, int count, Supplier<Label> labels) {
+            LogId partition,
+            ProducerIdAndEpoch producer,
+            int sequence,
+            boolean isTransactional,
+            int count,
+            Supplier<Label> labels) {
         Sending sending =
                 new Sending(number, nextValue, count, AckLevel.ALL, producer.id(), producer.epoch(), sequence, false);
         BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, BATCH_BYTES_MAX, BATCH_BYTES_MAX);

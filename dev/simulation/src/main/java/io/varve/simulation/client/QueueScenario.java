@@ -30,7 +30,11 @@ public record QueueScenario(List<Queue> queues) {
         Source jobs = new Source(JOBS, 0);
         return new QueueScenario(List.of(
                 draw("mailers", 0, List.of(jobs, new Source("written", 0)), random),
-                draw("billers", 1, List.of(jobs, new Source(JOBS, COMPACTED_PARTITION), new Source("flushed", 0)), random)));
+                draw(
+                        "billers",
+                        1,
+                        List.of(jobs, new Source(JOBS, COMPACTED_PARTITION), new Source("flushed", 0)),
+                        random)));
     }
 
     private static Queue draw(String prefix, int shard, List<Source> sources, SimRandom random) {
@@ -45,13 +49,19 @@ public record QueueScenario(List<Queue> queues) {
                 random.pick(List.of(0, 1, 2, 3, 5)),
                 (int) random.logUniform(12, 100),
                 (int) random.between(30, 60),
-                random.nextBoolean() ? QueueSettings.Backoff.NONE : new QueueSettings.Backoff(backoffMillis, 4 * backoffMillis),
+                random.nextBoolean()
+                        ? QueueSettings.Backoff.NONE
+                        : new QueueSettings.Backoff(backoffMillis, 4 * backoffMillis),
                 random.chance(0.7) ? DEAD_LETTERS : null,
-                new QueueSettings.Mode(random.chance(0.7), random.nextBoolean(), random.chance(0.35), random.chance(0.3)));
+                new QueueSettings.Mode(
+                        random.chance(0.7), random.nextBoolean(), random.chance(0.35), random.chance(0.3)));
         return new Queue(name, settings, random.chance(0.3), sources);
     }
 
     public Queue queue(String name) {
-        return queues.stream().filter(queue -> queue.name().equals(name)).findFirst().orElseThrow();
+        return queues.stream()
+                .filter(queue -> queue.name().equals(name))
+                .findFirst()
+                .orElseThrow();
     }
 }

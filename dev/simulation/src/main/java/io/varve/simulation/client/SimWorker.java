@@ -46,7 +46,12 @@ public final class SimWorker {
     private int incarnation;
 
     public SimWorker(
-            ClientHost host, OperatorView view, QueueScenario.Queue queue, boolean isHolder, SharedTopics phase, QueueEvents events) {
+            ClientHost host,
+            OperatorView view,
+            QueueScenario.Queue queue,
+            boolean isHolder,
+            SharedTopics phase,
+            QueueEvents events) {
         this.host = host;
         this.view = view;
         this.queue = queue;
@@ -80,7 +85,9 @@ public final class SimWorker {
                 .filter(PartitionImage::hasLeader)
                 .map(found -> lines.compute(
                         found.leader(),
-                        (node, line) -> line == null || line.isDown() ? new WorkerLine(host, node, this::begin, this::pushed) : line))
+                        (node, line) -> line == null || line.isDown()
+                                ? new WorkerLine(host, node, this::begin, this::pushed)
+                                : line))
                 .orElse(null);
     }
 
@@ -105,7 +112,9 @@ public final class SimWorker {
     /** Returns how long the work takes. Sometimes that is longer than the lock lasts. */
     private long workMillis() {
         int lockMillis = queue.settings().lockMillis();
-        return !phase.isCalm() && host.chance(40) == 0 ? lockMillis / 2 + host.chance(2 * lockMillis) : host.chance(WORK_MILLIS);
+        return !phase.isCalm() && host.chance(40) == 0
+                ? lockMillis / 2 + host.chance(2 * lockMillis)
+                : host.chance(WORK_MILLIS);
     }
 
     // ---- a native worker
@@ -114,7 +123,8 @@ public final class SimWorker {
         for (QueueEvents.Handout handout : records.handouts()) {
             after(workMillis(), () -> {
                 work(handout, handout.ranges());
-                line.addCredit(handout.ranges().stream().mapToInt(Grant.Range::count).sum());
+                line.addCredit(
+                        handout.ranges().stream().mapToInt(Grant.Range::count).sum());
             });
         }
     }
@@ -145,11 +155,12 @@ public final class SimWorker {
     // ---- a holder
 
     private void poll(WorkerLine line) {
-        line.call(new QueueRequest.Poll(1 + host.chance(RECORDS_MAX), POLL_WAIT_MILLIS, host.chance(2) == 0), answer -> {
-            if (answer instanceof QueueRequest.Records records) {
-                hold(line, records.handouts());
-            }
-        });
+        line.call(
+                new QueueRequest.Poll(1 + host.chance(RECORDS_MAX), POLL_WAIT_MILLIS, host.chance(2) == 0), answer -> {
+                    if (answer instanceof QueueRequest.Records records) {
+                        hold(line, records.handouts());
+                    }
+                });
     }
 
     private void hold(WorkerLine line, List<QueueEvents.Handout> handouts) {
@@ -161,7 +172,8 @@ public final class SimWorker {
         }
     }
 
-    private void hold(WorkerLine line, QueueEvents.Handout handout, List<Grant.Range> ranges, long millis, Runnable next) {
+    private void hold(
+            WorkerLine line, QueueEvents.Handout handout, List<Grant.Range> ranges, long millis, Runnable next) {
         after(millis, () -> {
             List<Ack> acks = decide(handout, ranges);
             if (acks.isEmpty()) {
@@ -172,7 +184,12 @@ public final class SimWorker {
                 if (answer != null && renewed(acks).isEmpty()) {
                     next.run();
                 } else if (answer != null) {
-                    hold(line, handout, renewed(acks), host.chance(queue.settings().lockMillis()), next);
+                    hold(
+                            line,
+                            handout,
+                            renewed(acks),
+                            host.chance(queue.settings().lockMillis()),
+                            next);
                 }
             });
         });
@@ -195,10 +212,17 @@ public final class SimWorker {
             while (first <= range.lastOffset()) {
                 boolean isPoison = first % POISON_EVERY == 0 && range.deliveryCount() <= POISON_FAILURES;
                 long beforePoison = first + POISON_EVERY - 1 - first % POISON_EVERY;
-                long last = isPoison ? first : Math.min(Math.min(range.lastOffset(), beforePoison), first + host.chance(8));
+                long last =
+                        isPoison ? first : Math.min(Math.min(range.lastOffset(), beforePoison), first + host.chance(8));
                 Ack.Action action = isPoison ? Ack.Action.RELEASE : action();
                 if (action != null) {
-                    acks.add(new Ack(first, last, action, isHolder ? null : handout.receipt(), millis(action, first == last), ""));
+                    acks.add(new Ack(
+                            first,
+                            last,
+                            action,
+                            isHolder ? null : handout.receipt(),
+                            millis(action, first == last),
+                            ""));
                     for (long offset = first; offset <= last; offset++) {
                         events.decided(handout.partition(), offset, handout.batchId(offset), action);
                     }
@@ -229,6 +253,8 @@ public final class SimWorker {
         if (action != Ack.Action.RELEASE || isHolder || host.chance(3) > 0) {
             return Ack.DEFAULT_MILLIS;
         }
-        return isSingle && !queue.settings().mode().isOrdered() && host.chance(10) == 0 ? HOUR_MILLIS : host.chance(1_500);
+        return isSingle && !queue.settings().mode().isOrdered() && host.chance(10) == 0
+                ? HOUR_MILLIS
+                : host.chance(1_500);
     }
 }

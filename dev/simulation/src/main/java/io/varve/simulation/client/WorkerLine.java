@@ -30,7 +30,8 @@ final class WorkerLine implements Connection.Events {
     private boolean isUp;
     private boolean isDown;
 
-    WorkerLine(ClientHost host, int node, Consumer<WorkerLine> onUp, BiConsumer<WorkerLine, QueueRequest.Records> onPush) {
+    WorkerLine(
+            ClientHost host, int node, Consumer<WorkerLine> onUp, BiConsumer<WorkerLine, QueueRequest.Records> onPush) {
         this.host = host;
         this.onUp = onUp;
         this.onPush = onPush;
@@ -69,7 +70,8 @@ final class WorkerLine implements Connection.Events {
     /** Closes the connection if an answer is overdue, or the worker has had no use for this node for a long time. */
     void closeIfStale() {
         long now = host.nowNanos();
-        if (now - usedNanos > ACKNOWLEDGE_TIMEOUT_NANOS || calls.values().stream().anyMatch(call -> call.deadlineNanos() < now)) {
+        if (now - usedNanos > ACKNOWLEDGE_TIMEOUT_NANOS
+                || calls.values().stream().anyMatch(call -> call.deadlineNanos() < now)) {
             close();
         }
     }

@@ -97,12 +97,16 @@ public record Shape(
                 consumers,
                 faultsEndNanos / 1000,
                 endNanos / 1000);
-        return text + (members() == 0 ? "" : " members=" + members()) + (transactions() ? TRANSACTIONS : "") + (queues() ? QUEUES : "");
+        return text
+                + (members() == 0 ? "" : " members=" + members())
+                + (transactions() ? TRANSACTIONS : "")
+                + (queues() ? QUEUES : "");
     }
 
     static Shape parse(String text) {
         long[] values = new long[8];
-        String[] words = text.replace(TRANSACTIONS, "").replace(QUEUES, "").trim().split(" +", -1);
+        String[] words =
+                text.replace(TRANSACTIONS, "").replace(QUEUES, "").trim().split(" +", -1);
         String[] names = {"nodes", "voters", "partitions", "producers", "consumers", "faultsEnd", "end", "members"};
         int wanted = words.length < names.length ? names.length - 1 : names.length; // the last one may be left out
         for (int i = 0; i < wanted; i++) {

@@ -175,7 +175,8 @@ public final class ClusterRun implements SeedRun {
             return new SeedResult.Stats(
                     scheduler.executed(),
                     scheduler.now(),
-                    new SeedResult.Traffic(checker.acknowledgedBatches(), checker.transactionCounts(), checker.queueCounts()),
+                    new SeedResult.Traffic(
+                            checker.acknowledgedBatches(), checker.transactionCounts(), checker.queueCounts()),
                     elections,
                     world.truncations(),
                     world.pressure(),

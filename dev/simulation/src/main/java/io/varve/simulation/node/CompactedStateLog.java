@@ -47,7 +47,8 @@ final class CompactedStateLog implements CoordinatorLog {
 
     @Override
     public AutoCloseable load(int epoch, Loading loading) {
-        long cleanEndOffset = random.nextBoolean() ? partition.highWatermark() : random.nextLong(partition.highWatermark() + 1);
+        long cleanEndOffset =
+                random.nextBoolean() ? partition.highWatermark() : random.nextLong(partition.highWatermark() + 1);
         return log.load(epoch, new Loading() {
             @Override
             public void onBatches(ByteBuffer run, Runnable done) {

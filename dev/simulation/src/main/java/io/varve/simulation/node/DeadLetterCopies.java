@@ -49,10 +49,12 @@ final class DeadLetterCopies {
             fail("topic " + topic + " does not exist", false);
             return;
         }
-        DeadLetterBatch.Builder batch = DeadLetterBatch.newBuilder().setTopic(topic).setTopicId(Uuids.toBytes(target.id()));
+        DeadLetterBatch.Builder batch =
+                DeadLetterBatch.newBuilder().setTopic(topic).setTopicId(Uuids.toBytes(target.id()));
         records.stream().limit(RECORDS_MAX).forEach(record -> batch.addOffsets(record.offset()));
         if (previous != null && previous.getTopicId().equals(batch.getTopicId())) {
-            batch.setProducerId(previous.getProducerId()).setBaseSequence(previous.getBaseSequence() + previous.getOffsetsCount());
+            batch.setProducerId(previous.getProducerId())
+                    .setBaseSequence(previous.getBaseSequence() + previous.getOffsetsCount());
             core.post(open -> open.onCopyPlanned(batch.build()));
             return;
         }
@@ -76,7 +78,8 @@ final class DeadLetterCopies {
         List<Long> offsets = records.stream().map(DeadRecord::offset).toList();
         BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, BATCH_BYTES_MAX);
         for (long offset : offsets) {
-            String origin = core.partition().queue() + " " + core.partition().topicId() + "-" + core.partition().partition() + " " + offset;
+            String origin = core.partition().queue() + " " + core.partition().topicId() + "-"
+                    + core.partition().partition() + " " + offset;
             builder.tryAppend(TIMESTAMP_MILLIS, null, origin.getBytes(StandardCharsets.UTF_8), List.of());
         }
         ByteBuffer bytes = builder.build(batch.getProducerId(), (short) 0, batch.getBaseSequence());
@@ -89,7 +92,8 @@ final class DeadLetterCopies {
     }
 
     private void answered(@Nullable ClientAnswer answer) {
-        String reason = answer instanceof ClientAnswer.Refused refused ? refused.error().reason() : "no response";
+        String reason =
+                answer instanceof ClientAnswer.Refused refused ? refused.error().reason() : "no response";
         if (answer instanceof ClientAnswer.Stored || reason.equals("DUPLICATE_SEQUENCE_NUMBER")) {
             core.post(QueueCore::onCopied);
         } else {

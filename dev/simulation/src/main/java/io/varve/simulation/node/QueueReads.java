@@ -100,7 +100,8 @@ final class QueueReads {
     private PartitionReader open(long offset, int lastReadEpoch, int windowBytes, ReadListener listener) {
         ReadIsolation isolation = mode.readsCommitted() ? ReadIsolation.COMMITTED : ReadIsolation.UNCOMMITTED;
         return partition.read(
-                new ReadRequest(offset, lastReadEpoch, core.leadership().leaderEpoch(), Long.MAX_VALUE, windowBytes, isolation),
+                new ReadRequest(
+                        offset, lastReadEpoch, core.leadership().leaderEpoch(), Long.MAX_VALUE, windowBytes, isolation),
                 listener);
     }
 
@@ -113,8 +114,9 @@ final class QueueReads {
         ByteBuffer run = copy.batches();
         for (int at = 0; at < run.limit(); at += BatchHeader.sizeInBytes(run, at)) {
             ByteBuffer batch = run.slice(at, BatchHeader.sizeInBytes(run, at));
-            BatchContents contents =
-                    isAborted(batch, copy.aborted()) ? BatchContents.Whole.NONE : BatchScanner.contents(compact(batch), 0, mode);
+            BatchContents contents = isAborted(batch, copy.aborted())
+                    ? BatchContents.Whole.NONE
+                    : BatchScanner.contents(compact(batch), 0, mode);
             batches.add(new Batch(BatchId.seen(batch, 0), batch.limit(), contents));
         }
         return new ReadResult(batches, copy.logStartOffset());

@@ -63,7 +63,8 @@ final class QueueTraffic {
     private void createTopics(Durability ofJobs) {
         MetadataImage image = view.committed();
         if (image.topic(QueueStates.TOPIC.name()).isEmpty()) {
-            operator.createInternalTopic(QueueStates.TOPIC.name(), scenario.queues().size(), REPLICAS, STATE_BATCH_BYTES);
+            operator.createInternalTopic(
+                    QueueStates.TOPIC.name(), scenario.queues().size(), REPLICAS, STATE_BATCH_BYTES);
         }
         if (image.topic(QueueScenario.JOBS).isEmpty()) {
             operator.createTopic(QueueScenario.JOBS, QueueScenario.JOB_PARTITIONS, REPLICAS, 0, ofJobs);

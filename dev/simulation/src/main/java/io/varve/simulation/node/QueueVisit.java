@@ -53,8 +53,9 @@ final class QueueVisit implements WorkerSession.Client {
         } else if (request instanceof QueueRequest.Poll poll) {
             session.fetch(
                     new WorkerSession.Fetch(poll.records(), ROOM_BYTES, poll.waitMillis(), poll.finishesBatch(), 0),
-                    fetched -> reply.accept(new QueueRequest.Records(
-                            fetched.stream().map(one -> handOut(one.partition(), one.grant())).toList())));
+                    fetched -> reply.accept(new QueueRequest.Records(fetched.stream()
+                            .map(one -> handOut(one.partition(), one.grant()))
+                            .toList())));
         } else {
             acknowledge((QueueRequest.Acknowledge) request, reply);
         }

@@ -55,11 +55,16 @@ final class SimQueuePort implements QueuePort {
         OpenQueueStateRequest request = OpenQueueStateRequest.newBuilder()
                 .setKey(StateMessages.key(core.partition()))
                 .setLeaderEpoch(core.leadership().leaderEpoch())
-                .setStartOffset(startsAtLatest ? Math.max(logStartOffset(), partition.highWatermark()) : logStartOffset())
+                .setStartOffset(
+                        startsAtLatest ? Math.max(logStartOffset(), partition.highWatermark()) : logStartOffset())
                 .setLogStartOffset(logStartOffset())
                 .setPartitionCount(partitions)
                 .build();
-        call(request, OpenQueueStateResponse.class, QueueCore::onOpenFailed, opened -> load(opened.getHead(), new TreeMap<>(), opened.getPages()));
+        call(
+                request,
+                OpenQueueStateResponse.class,
+                QueueCore::onOpenFailed,
+                opened -> load(opened.getHead(), new TreeMap<>(), opened.getPages()));
     }
 
     private void load(QueueHead head, SortedMap<Long, QueuePage> pages, PagePiece piece) {
@@ -78,7 +83,11 @@ final class SimQueuePort implements QueuePort {
 
     @Override
     public void write(QueueHead head, SortedMap<Long, QueuePage> pages) {
-        call(StateMessages.write(core.partition(), head, pages), Done.class, QueueCore::onWriteFailed, done -> core.post(QueueCore::onWritten));
+        call(
+                StateMessages.write(core.partition(), head, pages),
+                Done.class,
+                QueueCore::onWriteFailed,
+                done -> core.post(QueueCore::onWritten));
     }
 
     private <R> void call(Message request, Class<R> type, BiConsumer<QueueCore, Error> failed, Consumer<R> answered) {
@@ -137,6 +146,11 @@ final class SimQueuePort implements QueuePort {
     /** A waiting poll may still hold batches, so the check for leaks comes later. */
     @Override
     public void closed(@Nullable Error cause) {
-        queues.node.loop().after(LEAK_CHECK_NANOS, "look for leaked batches", () -> queues.loop().post(reads::requireReleased));
+        queues.node
+                .loop()
+                .after(
+                        LEAK_CHECK_NANOS,
+                        "look for leaked batches",
+                        () -> queues.loop().post(reads::requireReleased));
     }
 }

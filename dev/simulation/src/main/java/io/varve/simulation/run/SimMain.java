@@ -56,7 +56,8 @@ public final class SimMain implements Callable<Integer> {
     @Option(
             names = "--queues",
             negatable = true,
-            description = "add queues and their workers to every seed, or to none (default: to seeds 3, 6, 11, 14 and so on)")
+            description =
+                    "add queues and their workers to every seed, or to none (default: to seeds 3, 6, 11, 14 and so on)")
     private @Nullable Boolean queues;
 
     @Option(names = "--shrink", description = "look for a smaller schedule that fails, and save it")

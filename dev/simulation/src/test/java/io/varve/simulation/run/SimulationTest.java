@@ -54,7 +54,8 @@ class SimulationTest {
     @Tag("slow")
     void shouldKeepWhatOnceFailedWithSomeSeed() throws IOException {
         for (String line : lines("seeds.txt")) {
-            Shape shape = Shape.USUAL.withTransactions(line.contains(" transactions")).withQueues(line.endsWith(" queues"));
+            Shape shape =
+                    Shape.USUAL.withTransactions(line.contains(" transactions")).withQueues(line.endsWith(" queues"));
             check(FaultPlanner.plan(Long.parseLong(line.split(" ", 2)[0]), shape));
         }
     }

@@ -33,7 +33,10 @@ public final class QueueForwardService {
                                 ServerCalls.asyncUnaryCall((request, observer) -> {
                                     var end = EndReceiveRequest.newBuilder().setId(request.getId());
                                     Replies.send(
-                                            requests.receive(request), observer, calls, () -> requests.end(end.build()));
+                                            requests.receive(request),
+                                            observer,
+                                            calls,
+                                            () -> requests.end(end.build()));
                                 }));
     }
 }

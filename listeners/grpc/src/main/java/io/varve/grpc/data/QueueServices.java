@@ -48,17 +48,17 @@ public final class QueueServices implements AutoCloseable {
         MethodDescriptor<WorkRequest, WorkBatches> work =
                 BulkMethods.work(plane.resources().allocator(), plane.limits().maxBatchBytes());
         return new ServiceBinder(QueueServiceGrpc.getServiceDescriptor(), work, calls)
-                .async(QueueServiceGrpc.getAcknowledgeMethod(), unary::acknowledge)
-                .async(QueueServiceGrpc.getCreateQueueMethod(), admin::createQueue)
-                .async(QueueServiceGrpc.getAlterQueueMethod(), admin::alterQueue)
-                .async(QueueServiceGrpc.getListQueuesMethod(), admin::listQueues)
-                .async(QueueServiceGrpc.getDescribeQueuesMethod(), admin::describeQueues)
-                .async(QueueServiceGrpc.getResetQueueMethod(), admin::resetQueue)
-                .async(QueueServiceGrpc.getDeleteQueuesMethod(), admin::deleteQueues)
-                .async(QueueServiceGrpc.getRedriveMethod(), admin::redrive)
-                .stream(QueueServiceGrpc.getReceiveMethod(), this::receive)
-                .stream(work, this::work)
-                .bindService();
+                        .async(QueueServiceGrpc.getAcknowledgeMethod(), unary::acknowledge)
+                        .async(QueueServiceGrpc.getCreateQueueMethod(), admin::createQueue)
+                        .async(QueueServiceGrpc.getAlterQueueMethod(), admin::alterQueue)
+                        .async(QueueServiceGrpc.getListQueuesMethod(), admin::listQueues)
+                        .async(QueueServiceGrpc.getDescribeQueuesMethod(), admin::describeQueues)
+                        .async(QueueServiceGrpc.getResetQueueMethod(), admin::resetQueue)
+                        .async(QueueServiceGrpc.getDeleteQueuesMethod(), admin::deleteQueues)
+                        .async(QueueServiceGrpc.getRedriveMethod(), admin::redrive)
+                        .stream(QueueServiceGrpc.getReceiveMethod(), this::receive)
+                        .stream(work, this::work)
+                        .bindService();
     }
 
     private ServerCall.Listener<WorkRequest> work(ServerCall<WorkRequest, WorkBatches> call, Metadata headers) {

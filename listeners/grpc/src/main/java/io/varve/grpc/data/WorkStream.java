@@ -125,7 +125,8 @@ final class WorkStream extends DataStream<WorkRequest, WorkBatches, WorkStream.O
 
     private void handle(QueueSession open, WorkRequest request) {
         switch (request.getRequestCase()) {
-            case ATTACH -> attach(open, topicId(request.getAttach()), request.getAttach().getPartition());
+            case ATTACH ->
+                attach(open, topicId(request.getAttach()), request.getAttach().getPartition());
             case DETACH ->
                 open.pause(topicId(request.getDetach()), request.getDetach().getPartition());
             case CREDIT -> {

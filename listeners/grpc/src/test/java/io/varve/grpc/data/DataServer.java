@@ -68,11 +68,7 @@ final class DataServer implements AutoCloseable {
                     ListenerSocket.plain(new InetSocketAddress("127.0.0.1", 0)),
                     definitions,
                     new CallInterceptor(
-                            policy,
-                            node.security.authentication,
-                            new LongAdder(),
-                            definitions,
-                            CallObserver.NONE),
+                            policy, node.security.authentication, new LongAdder(), definitions, CallObserver.NONE),
                     new ServerFactory(
                             node.eventLoops,
                             ServerSettings.forBatchesUpTo(TestDataPlane.MAX_BATCH),

@@ -171,8 +171,8 @@ class QueueServicesTest {
                         range(held, AckAction.ACK_ACTION_ACCEPT).setFirstOffset(1));
 
         assertThat(confirmation.getRefusedList())
-                .extracting(refused ->
-                        refused.getIndex() + " " + refused.getError().getReason())
+                .extracting(
+                        refused -> refused.getIndex() + " " + refused.getError().getReason())
                 .containsExactly(
                         "0 ERROR_REASON_NOT_LEADER_OR_FOLLOWER",
                         "1 ERROR_REASON_INVALID_REQUEST",
@@ -272,7 +272,8 @@ class QueueServicesTest {
 
         LongStream.range(0, count).forEach(number -> worker.sendAcks(number, List.of(accept)));
 
-        assertThat(LongStream.range(0, count).mapToObj(any -> worker.answers.next().getConfirmation()))
+        assertThat(LongStream.range(0, count)
+                        .mapToObj(any -> worker.answers.next().getConfirmation()))
                 .allMatch(confirmation -> confirmation.getRefusedCount() == 0)
                 .extracting(WorkConfirmation::getNumber)
                 .doesNotHaveDuplicates();
@@ -415,7 +416,8 @@ class QueueServicesTest {
         }
 
         Worker credit(int records) {
-            return send(WorkRequest.newBuilder().setCredit(WorkCredit.newBuilder().setRecords(records)));
+            return send(
+                    WorkRequest.newBuilder().setCredit(WorkCredit.newBuilder().setRecords(records)));
         }
 
         void sendAcks(long number, List<AckRange> ranges) {

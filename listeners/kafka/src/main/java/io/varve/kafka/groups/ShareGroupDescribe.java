@@ -38,7 +38,9 @@ public record ShareGroupDescribe(Broker broker) implements Handler<ShareGroupDes
         GroupCoordinator coordinator = broker.groups().forDescribe(call.caller(), group);
         GroupRequests.requireId(group);
         return coordinator
-                .read(GroupSettings.partitionOf(group), (groups, offset) -> groups.shares().describe(group, offset))
+                .read(
+                        GroupSettings.partitionOf(group),
+                        (groups, offset) -> groups.shares().describe(group, offset))
                 .thenApply(found -> visible(call, found));
     }
 

@@ -40,7 +40,8 @@ public record ShareGroupHeartbeat(Broker broker) implements Handler<ShareGroupHe
             return;
         }
         KafkaCaller caller = GroupRequests.caller(call);
-        call.answer(coordinator.write(request.groupId(), groups -> groups.shares().heartbeat(caller, request)));
+        call.answer(
+                coordinator.write(request.groupId(), groups -> groups.shares().heartbeat(caller, request)));
     }
 
     /** The response that Kafka's classes build from an exception has no message. */

@@ -68,8 +68,7 @@ public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsR
             default ->
                 CompletableFuture.completedFuture(refused(
                         Errors.INVALID_REQUEST,
-                        "only topics, groups and brokers have configs, not resources of type "
-                                + asked.resourceType()));
+                        "only topics, groups and brokers have configs, not resources of type " + asked.resourceType()));
         };
     }
 
