@@ -6,7 +6,11 @@ import io.varve.broker.security.Caller;
 import io.varve.transport.FrameConnection;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -82,7 +86,19 @@ public final class Call {
 
     /** Every part of the answer says so. */
     public void fail(Throwable why) {
-        answer(request.getErrorResponse(0, why).data());
+        ApiMessage response = request.getErrorResponse(0, why).data();
+        // Kafka's classes leave the message out of these responses, or replace it with the code's general one.
+        String message = Errors.forException(why) == Errors.UNKNOWN_SERVER_ERROR ? null : why.getMessage();
+        if (response instanceof ShareFetchResponseData data) {
+            data.setErrorMessage(message);
+        } else if (response instanceof ShareAcknowledgeResponseData data) {
+            data.setErrorMessage(message);
+        } else if (response instanceof AlterShareGroupOffsetsResponseData data) {
+            data.setErrorMessage(message);
+        } else if (response instanceof DeleteShareGroupOffsetsResponseData data) {
+            data.setErrorMessage(message);
+        }
+        answer(response);
     }
 
     /** The client expects no answer. */

@@ -169,7 +169,8 @@ class ShareFetchTest {
 
         first.ask(first.fetch(0));
 
-        assertThat(first.error(first.fetch().setShareSessionEpoch(2))).isEqualTo(Errors.INVALID_SHARE_SESSION_EPOCH);
+        assertThat(first.ask(first.fetch().setShareSessionEpoch(2)).errorMessage())
+                .contains("epoch 2, but the next one is 1");
         assertThat(first.acknowledge(0, 0, ACCEPT)).isEqualTo(Errors.NONE);
         assertThat(first.error(first.fetch().setShareSessionEpoch(1))).isEqualTo(Errors.INVALID_SHARE_SESSION_EPOCH);
     }

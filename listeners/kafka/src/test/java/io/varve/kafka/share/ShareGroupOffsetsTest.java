@@ -5,7 +5,6 @@ import static io.varve.broker.fixture.TestDataPlane.NAME;
 import static io.varve.kafka.share.TestMember.ACCEPT;
 import static io.varve.kafka.share.TestMember.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.kafka.fixture.TestConnection;
@@ -16,7 +15,6 @@ import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
@@ -33,7 +31,6 @@ import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.AbstractResponse;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -54,6 +51,7 @@ class ShareGroupOffsetsTest {
     @BeforeEach
     void start() throws IOException {
         listener = new TestDataListener(path, new TestDataPlane.Setup());
+        listener.node.image.node(2, true); // Node 1 then coordinates every group.
         listener.control.withGroups().withQueues();
         listener.node.fill(0, 6, 10);
         admin = listener.connect();
@@ -146,15 +144,8 @@ class ShareGroupOffsetsTest {
         return feature == null ? 0 : feature.maxVersionLevel();
     }
 
-    /** Repeats the request while a coordinator loads, as clients do. */
-    private List<Errors> errors(ApiMessage request) {
-        AbstractResponse response = await().pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(5))
-                .pollInSameThread()
-                .until(
-                        () -> admin.ask(request.highestSupportedVersion(), request),
-                        one -> !one.errorCounts().containsKey(Errors.COORDINATOR_NOT_AVAILABLE));
-        return response.errorCounts().keySet().stream()
+    private List<Errors> errors(ApiMessage request) throws IOException {
+        return admin.ask(request.highestSupportedVersion(), request).errorCounts().keySet().stream()
                 .filter(error -> error != Errors.NONE)
                 .toList();
     }
