@@ -256,7 +256,12 @@ final class CorePort implements QueuePort {
 
         @Override
         public void onEnd(QueueCore open, Error error, long offset) {
-            answerEmpty(open);
+            if (error.getReason() == ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE) {
+                answerEmpty(open);
+            } else {
+                reader.close();
+                open.onReadFailed(error);
+            }
         }
 
         private void answerEmpty(QueueCore open) {

@@ -46,11 +46,6 @@ final class BatchCache {
         return entry == null ? null : entry.getValue();
     }
 
-    boolean contains(long offset) {
-        QueueBatch batch = from(offset);
-        return batch != null && batch.baseOffset() <= offset;
-    }
-
     /** Notes that records of a batch were acquired. */
     void used(QueueBatch batch) {
         usedMillis = context.steadyMillis;

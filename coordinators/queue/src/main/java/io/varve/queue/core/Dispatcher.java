@@ -3,6 +3,7 @@ package io.varve.queue.core;
 
 import io.varve.queue.core.QueueObserver.Outcome;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -27,6 +28,7 @@ final class Dispatcher {
     private final Set<Worker> workers = new HashSet<>();
     private final Set<Worker> waiting = new LinkedHashSet<>();
     private final Map<Long, Reservation> reservations = new LinkedHashMap<>(); // by acquisition; they wait for a write
+    private final Map<Worker, Run> latestAbandoned = new HashMap<>();
     private long acquisitions;
     private long deliveries;
     private long unstoredAcks;
@@ -84,6 +86,7 @@ final class Dispatcher {
     void leave(Worker worker, QueueCore.Departure departure) {
         workers.remove(worker);
         waiting.remove(worker);
+        latestAbandoned.remove(worker);
         for (Reservation reservation : List.copyOf(reservations.values())) {
             if (reservation.worker() == worker) {
                 reservations.remove(reservation.grant().receipt().acquisition());
@@ -138,7 +141,7 @@ final class Dispatcher {
         return records > 0 || hasWaiting();
     }
 
-    private boolean hasWaiting() {
+    boolean hasWaiting() {
         while (!waiting.isEmpty()) {
             Worker first = waiting.iterator().next();
             if (first.demand().records() > 0) {
@@ -176,10 +179,12 @@ final class Dispatcher {
         long records = 0;
         long bytes = 0;
         boolean isSuspect = false;
+        boolean holdsAbandoned = holdsAbandoned(worker);
         for (long first = nextCached(0); first >= 0 && records < limit && !isSuspect; ) {
             Run run = Objects.requireNonNull(table.from(table.ready, first));
             QueueBatch batch = Objects.requireNonNull(cache.from(first));
-            if (run.failures >= SUSPECT_FAILURES && (records > 0 || !demand.takesSuspect())) { // Q7
+            boolean mayBeAlone = records == 0 && demand.takesSuspect() && !(run.wasAbandoned && holdsAbandoned);
+            if (run.failures >= SUSPECT_FAILURES && !mayBeAlone) { // Q7
                 first = nextCached(run.last + 1);
                 continue;
             }
@@ -205,6 +210,12 @@ final class Dispatcher {
         return grant;
     }
 
+    /** A stream can hold many grants. If it held two records that may have crashed a worker, the harmless one would fail as often as the other. */
+    private boolean holdsAbandoned(Worker worker) {
+        Run run = latestAbandoned.get(worker);
+        return run != null && run.state == Run.State.ACQUIRED && run.lock().holder() == worker;
+    }
+
     private static void add(List<Grant.Range> ranges, Grant.Range next) {
         Grant.Range last = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1);
         if (last != null
@@ -224,6 +235,9 @@ final class Dispatcher {
         Run.Lock lock = new Run.Lock(worker, grant.receipt(), grant.lockMillis(), deadline);
         for (Grant.Range range : grant.ranges()) {
             table.cut(range.firstOffset(), range.lastOffset()).forEach(run -> transitions.lock(run, lock));
+        }
+        if (isSuspect && runsOf(grant).get(0).wasAbandoned) {
+            latestAbandoned.put(worker, runsOf(grant).get(0));
         }
         for (QueueBatch batch : grant.batches()) {
             batch.retain();

@@ -11,6 +11,11 @@ import java.util.TreeMap;
 final class HeadReader {
     static final String UNREADABLE = "the record's batch could not be parsed";
 
+    /** These bound the pages of long runs. A batch's header alone says how many records it has, and can claim billions. */
+    private static final long UNFINISHED_RECORDS_MAX = 1 << 22;
+
+    private static final int UNWRITTEN_PAGES_MAX = 8_192;
+
     private static final long CREDIT_BYTES_IF_SHORT = 64 << 10;
     private static final long CREDIT_BYTES_MIN = 256 << 10;
     private static final long CREDIT_BYTES_MAX = 2 << 20;
@@ -61,10 +66,18 @@ final class HeadReader {
 
     /** Returns the bound of Q9 that stops reading, if there is one. */
     QueueStatus.Cause bound() {
-        if (table.all.size() >= context.settings.maxPending()) {
+        if (table.all.size() >= context.settings.maxPending() || table.unfinishedRecords() >= UNFINISHED_RECORDS_MAX) {
             return QueueStatus.Cause.PENDING_LIMIT;
         }
         return table.isNodeFull() ? QueueStatus.Cause.NODE_LIMIT : QueueStatus.Cause.NONE;
+    }
+
+    private boolean hasRoom() {
+        if (writer.unwrittenPages() >= UNWRITTEN_PAGES_MAX) {
+            writer.request(false);
+            return false;
+        }
+        return bound() == QueueStatus.Cause.NONE;
     }
 
     void open() {
@@ -77,7 +90,7 @@ final class HeadReader {
 
     /** Keeps the reader's credit at about twice what workers took in their latest turn. */
     void readMore(long grantedBytes) {
-        if (bound() != QueueStatus.Cause.NONE) {
+        if (!hasRoom()) {
             return;
         }
         open();
@@ -125,16 +138,19 @@ final class HeadReader {
         BatchContents contents = batch.contents();
         if (contents == BatchContents.Whole.NONE) { // Q17, Q19
             writer.request(false);
-        } else if (bound() != QueueStatus.Cause.NONE) {
+        } else if (!hasRoom()) {
             end = first;
         } else if (contents instanceof BatchContents.Scanned scanned) {
             end = admit(batch, scanned, first);
-        } else if (contents == BatchContents.Whole.ALL) {
-            table.append(first, batch.lastOffset(), 0, 0);
         } else {
-            Run run = new Run(first, batch.lastOffset());
-            table.add(run);
-            transitions.kill(run, Outcome.UNREADABLE, UNREADABLE); // Q10
+            end = Math.min(end, first + UNFINISHED_RECORDS_MAX - table.unfinishedRecords());
+            if (contents == BatchContents.Whole.ALL) {
+                table.append(first, end - 1, 0, 0);
+            } else {
+                Run run = new Run(first, end - 1);
+                table.add(run);
+                transitions.kill(run, Outcome.UNREADABLE, UNREADABLE); // Q10
+            }
         }
         if (end > first) {
             if (contents != BatchContents.Whole.NONE) {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +60,7 @@ public final class QueueCore {
     private Phase phase = Phase.UNOPENED;
     private QueueHead opened = QueueHead.getDefaultInstance();
     private @Nullable Error error; // of the latest open, or the reason for closing
+    private @Nullable Error readError; // until a read has batches again
     private long openMillis = Long.MIN_VALUE;
     private long tickMillis = Long.MIN_VALUE;
     private long idleSinceMillis = CoreContext.NEVER;
@@ -117,8 +119,10 @@ public final class QueueCore {
             if (context.port.isMemoryShort()) {
                 cache.dropUnready();
             }
-            retries.readIfNeeded();
-            if (table.unscanned.isEmpty() && table.readyRecords() <= 2 * dispatcher.grantedRecords()) { // Q15
+            boolean isStarved = dispatcher.hasWaiting();
+            boolean awaitsRetries = retries.readIfNeeded(isStarved);
+            boolean isLow = table.readyRecords() <= 2 * dispatcher.grantedRecords();
+            if (table.unscanned.isEmpty() && (isLow || (isStarved && !awaitsRetries))) { // Q15
                 head.readMore(dispatcher.grantedBytes());
             }
         }
@@ -270,7 +274,10 @@ public final class QueueCore {
                         .map(this::describeLock)
                         .toList(),
                 stall(),
-                latestError() == null ? deadLetters.error() : latestError());
+                Stream.of(latestError(), readError, deadLetters.error())
+                        .filter(Objects::nonNull)
+                        .findFirst()
+                        .orElse(null));
     }
 
     private QueueStatus.Lock describeLock(Run run) {
@@ -358,11 +365,11 @@ public final class QueueCore {
             result.batches().forEach(QueueBatch::release);
             return;
         }
+        readError = result.batches().isEmpty() && phase == Phase.OPEN ? readError : null;
         head.admit(result.batches());
         retention.advanceTo(result.logStartOffset());
         if (phase == Phase.CHECKING) {
             phase = Phase.OPEN;
-            error = null;
             confirmations.applyAll();
         }
     }
@@ -404,7 +411,7 @@ public final class QueueCore {
 
     public void onHeadFailed(int reader, Error failure) {
         if (head.isCurrent(reader)) {
-            error = phase == Phase.CHECKING ? failure : error;
+            readError = failure;
             head.closeAndRetryLater();
         }
     }
@@ -415,7 +422,15 @@ public final class QueueCore {
             return;
         }
         retention.advanceTo(result.logStartOffset());
+        readError = result.batches().isEmpty() ? readError : null;
         retries.onRead(result.batches());
+    }
+
+    public void onReadFailed(Error failure) {
+        if (phase == Phase.OPEN) {
+            readError = failure;
+            onRead(new ReadResult(List.of(), context.port.logStartOffset()));
+        }
     }
 
     // ---- events of the dead-letter topic

@@ -41,8 +41,8 @@ public interface QueuePort {
     void closeHead();
 
     /**
-     * Reads once from an offset, without waiting for new records. Answered by {@link QueueCore#onRead}, with no batches after a failure or if the offset
-     * is below the log start offset.
+     * Reads once from an offset, without waiting for new records. Answered by {@link QueueCore#onRead}, with no batches if the offset is below the log
+     * start offset, or by {@link QueueCore#onReadFailed}.
      */
     void read(long offset, int maxBytes);
 

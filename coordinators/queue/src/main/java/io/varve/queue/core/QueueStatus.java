@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param endOffset the offset after the last record that was read
  * @param oldestLocks at most 10, in the order in which they expire
  * @param stall why waiting workers get nothing, although there may be records
- * @param error the failure of the latest open, write or dead-letter copy, until one succeeds
+ * @param error the failure of the latest open, write, read or dead-letter copy, until one succeeds
  */
 public record QueueStatus(
         long firstUnfinishedOffset,

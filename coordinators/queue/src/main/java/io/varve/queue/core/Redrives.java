@@ -36,12 +36,14 @@ final class Redrives {
     /** See {@link QueueCore#redrive}. */
     Confirmations.Call call(List<Long> offsets, Reply<List<Long>> reply) {
         return new Confirmations.Call() {
-            private @Nullable List<Long> gone;
+            private @Nullable Error refusal;
+            private List<Long> gone = List.of();
 
             @Override
             public long apply() {
-                if (offsets.stream().anyMatch(deadLetters::isUnfinished)) {
-                    return 0; // The end of the copy would make the record done again.
+                refusal = check(offsets);
+                if (refusal != null) {
+                    return 0;
                 }
                 retention.refresh();
                 gone = offsets.stream().filter(offset -> !isInLog(offset)).toList();
@@ -51,12 +53,10 @@ final class Redrives {
 
             @Override
             public void confirm() {
-                if (gone == null) {
-                    fail(ErrorReasons.error(
-                            ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
-                            context.name + ": a record cannot be redriven until its dead letter is complete"));
-                } else {
+                if (refusal == null) {
                     reply.answered(gone);
+                } else {
+                    reply.failed(refusal);
                 }
             }
 
@@ -65,6 +65,24 @@ final class Redrives {
                 reply.failed(failure);
             }
         };
+    }
+
+    private @Nullable Error check(List<Long> offsets) {
+        if (offsets.stream().anyMatch(deadLetters::isUnfinished)) { // The end of the copy would make it done again.
+            return ErrorReasons.error(
+                    ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
+                    context.name + ": a record cannot be redriven until its dead letter is complete");
+        }
+        if (head.bound() == QueueStatus.Cause.NONE) {
+            return null;
+        }
+        String limit = head.bound() == QueueStatus.Cause.NODE_LIMIT
+                ? "its node's queue.pending.bytes is used up"
+                : "queue.max.pending is " + context.settings.maxPending();
+        return ErrorReasons.error( // Q9
+                ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
+                context.name + " has " + table.all.size() + " runs of unfinished records, and " + limit
+                        + ", so let workers finish some before you repeat the redrive");
     }
 
     private boolean isInLog(long offset) {

@@ -20,6 +20,7 @@ final class RetryReader {
     private final Transitions transitions;
     private final BatchCache cache;
     private long readOffset = NONE;
+    private long failedOffset = NONE;
     private long retryMillis = Long.MIN_VALUE;
 
     RetryReader(CoreContext context, RunTable table, Transitions transitions, BatchCache cache) {
@@ -29,16 +30,46 @@ final class RetryReader {
         this.cache = cache;
     }
 
-    void readIfNeeded() {
-        if (readOffset != NONE || context.steadyMillis < retryMillis) {
-            return;
+    /**
+     * Returns whether a read is in flight that is likely to succeed.
+     *
+     * @param isStarved whether a worker waits although it was offered all records in the cache
+     */
+    boolean readIfNeeded(boolean isStarved) {
+        if (readOffset == NONE && context.steadyMillis >= retryMillis) {
+            if (!table.unscanned.isEmpty()) {
+                read(table.unscanned.first().first, SCAN_BYTES);
+            } else {
+                readReady(isStarved);
+            }
         }
-        if (!table.unscanned.isEmpty()) {
-            read(table.unscanned.first().first, SCAN_BYTES);
-        } else if (!table.ready.isEmpty() && !cache.contains(table.ready.first().first)) {
-            long offset = table.ready.first().first;
+        return readOffset != NONE && failedOffset == NONE;
+    }
+
+    /** After a failure the following records come first, so that one damaged batch does not stop all retries. */
+    private void readReady(boolean isStarved) {
+        long offset = firstUncached(failedOffset + 1, isStarved);
+        if (offset == NONE && failedOffset != NONE) {
+            offset = firstUncached(0, isStarved);
+        }
+        if (offset != NONE) {
             read(offset, table.hasAny(table.ready, offset + 1, offset + NEAR_OFFSETS) ? NEAR_BYTES : SINGLE_BYTES);
         }
+    }
+
+    private long firstUncached(long from, boolean skipsCached) {
+        long offset = from;
+        for (Run run = table.from(table.ready, offset); run != null; run = table.from(table.ready, offset)) {
+            offset = Math.max(offset, run.first);
+            QueueBatch batch = cache.from(offset);
+            if (batch == null || batch.baseOffset() > offset) {
+                return offset;
+            } else if (!skipsCached) {
+                break;
+            }
+            offset = batch.lastOffset() + 1;
+        }
+        return NONE;
     }
 
     private void read(long offset, int maxBytes) {
@@ -71,7 +102,8 @@ final class RetryReader {
             position = Math.max(position, batch.lastOffset() + 1);
             cache.offer(batch);
         }
-        if (position <= start) {
+        failedOffset = position <= start ? start : NONE;
+        if (failedOffset != NONE) {
             retryMillis = context.steadyMillis + CoreContext.RETRY_MILLIS;
         }
         table.endScan(start, position - 1);

@@ -39,6 +39,7 @@ final class Run {
     State state = State.AVAILABLE;
     Order order = Order.FREE;
     int failures;
+    boolean wasAbandoned; // The latest failure may have been a crash of the worker. This is not stored.
     long dueMillis; // on the wall clock; 0 unless the run is delayed
 
     @Nullable

@@ -33,6 +33,7 @@ final class RunTable {
     private final long[] recordsByState = new long[Run.State.values().length];
     private final Run probe = new Run(0, 0);
     private long readyRecords;
+    private long unfinishedRecords;
 
     RunTable(PendingBudget budget) {
         this.budget = budget;
@@ -47,6 +48,10 @@ final class RunTable {
     /** Returns the number of available records that no earlier record of their key holds back. */
     long readyRecords() {
         return readyRecords;
+    }
+
+    long unfinishedRecords() {
+        return unfinishedRecords;
     }
 
     boolean isNodeFull() {
@@ -137,6 +142,7 @@ final class RunTable {
         upper.state = lower.state;
         upper.order = lower.order;
         upper.failures = lower.failures;
+        upper.wasAbandoned = lower.wasAbandoned;
         upper.dueMillis = lower.dueMillis;
         upper.lock = lower.lock;
         upper.reason = lower.reason;
@@ -250,6 +256,7 @@ final class RunTable {
 
     private void count(Run run, long change) {
         recordsByState[run.state.ordinal()] += change;
+        unfinishedRecords += change;
         if (run.state == Run.State.AVAILABLE && run.order == Run.Order.FREE) {
             readyRecords += change;
         }

@@ -5,19 +5,19 @@ import io.varve.proto.coordinator.v1.QueueHead;
 import io.varve.proto.coordinator.v1.QueuePage;
 import io.varve.proto.v1.Error;
 import java.util.ArrayDeque;
-import java.util.Collections;
 import java.util.Deque;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the changes of one core, with one write in flight (Q3, Q4). Changes are numbered, and {@link #isStored} says whether one is committed together
- * with all earlier ones.
+ * with all earlier ones. The pages that have changed up to one moment are a <i>round</i>. A large round takes several writes, and is finished before the
+ * next begins, so that busy pages cannot starve others.
  */
 final class StateWriter {
     /** Completes the head of a write. */
@@ -38,15 +38,18 @@ final class StateWriter {
 
     private record Waiter(long change, Runnable action) {}
 
-    private record Write(Map<Long, Long> pages, long lastChange, long endOffset, long sentMillis) {}
+    private record Write(Set<Long> pages, long lastChange, long endOffset, long sentMillis) {}
 
     private final CoreContext context;
     private final RunTable table;
-    private final NavigableMap<Long, Long> changedPages = new TreeMap<>(); // with the first change that is not written
+    private final NavigableSet<Long> changedPages = new TreeSet<>(); // since the round began
+    private final NavigableSet<Long> roundPages = new TreeSet<>(); // those that are not sent yet
     private final Deque<Waiter> waiters = new ArrayDeque<>();
     private @Nullable Write inFlight;
     private @Nullable Error error;
     private long changes;
+    private long roundChange;
+    private long roundEndOffset;
     private long storedChange;
     private long storedEndOffset;
     private long sequence;
@@ -66,9 +69,8 @@ final class StateWriter {
 
     /** Notes that the records in a range have changed. That alone starts no write. */
     void changed(long first, long last) {
-        changes++;
         for (long page = Pages.of(first); page <= Pages.of(last); page++) {
-            changedPages.putIfAbsent(page, changes);
+            changedPages.add(page);
         }
     }
 
@@ -95,7 +97,11 @@ final class StateWriter {
     }
 
     boolean isIdle() {
-        return inFlight == null && dueMillis == CoreContext.NEVER;
+        return inFlight == null && dueMillis == CoreContext.NEVER && roundPages.isEmpty();
+    }
+
+    int unwrittenPages() {
+        return changedPages.size() + roundPages.size();
     }
 
     @Nullable
@@ -104,35 +110,42 @@ final class StateWriter {
     }
 
     long nextWakeMillis() {
-        return inFlight == null ? Math.max(dueMillis, retryMillis) : CoreContext.NEVER;
+        if (inFlight != null) {
+            return CoreContext.NEVER;
+        }
+        return roundPages.isEmpty() ? Math.max(dueMillis, retryMillis) : context.steadyMillis;
     }
 
     void writeIfDue(long endOffset, HeadSource heads) {
         if (context.steadyMillis < nextWakeMillis()) {
             return;
         }
+        if (roundPages.isEmpty()) {
+            roundPages.addAll(changedPages);
+            changedPages.clear();
+            roundChange = changes;
+            roundEndOffset = endOffset;
+            dueMillis = CoreContext.NEVER;
+        }
         SortedMap<Long, QueuePage> pages = new TreeMap<>();
-        Map<Long, Long> taken = new HashMap<>();
         int bytes = 0;
-        while (!changedPages.isEmpty()) { // Q3: lower pages first
-            long number = changedPages.firstKey();
+        while (!roundPages.isEmpty()) { // Q3: lower pages first
+            long number = roundPages.first();
             QueuePage page = Pages.encode(number, table, context.settings.mode().storesLocks());
             bytes += page.getSerializedSize() + PAGE_KEY_BYTES;
             if (bytes > PAGES_BYTES_MAX && !pages.isEmpty()) {
                 break;
             }
             pages.put(number, page);
-            taken.put(number, changedPages.remove(number));
+            roundPages.remove(number);
         }
-        long lastChange = changes;
-        long safeEndOffset = endOffset;
-        if (changedPages.isEmpty()) {
-            dueMillis = CoreContext.NEVER;
-        } else { // Q3: the records of a page that is not stored yet would count as done.
-            lastChange = Collections.min(changedPages.values()) - 1;
-            safeEndOffset = Math.max(storedEndOffset, Math.min(endOffset, changedPages.firstKey() * Pages.OFFSETS));
+        long lastChange = roundChange;
+        long safeEndOffset = roundEndOffset;
+        if (!roundPages.isEmpty()) { // Q3: the records of a page that is not stored yet would count as done.
+            lastChange = storedChange;
+            safeEndOffset = Math.max(storedEndOffset, Math.min(roundEndOffset, roundPages.first() * Pages.OFFSETS));
         }
-        inFlight = new Write(taken, lastChange, safeEndOffset, context.steadyMillis);
+        inFlight = new Write(Set.copyOf(pages.keySet()), lastChange, safeEndOffset, context.steadyMillis);
         context.port.write(
                 heads.head(safeEndOffset, lastChange).setSequence(++sequence).build(), pages);
     }
@@ -141,7 +154,7 @@ final class StateWriter {
         Write write = Objects.requireNonNull(inFlight);
         inFlight = null;
         error = null;
-        storedChange = Math.max(storedChange, write.lastChange());
+        storedChange = write.lastChange();
         storedEndOffset = write.endOffset();
         confirmedSentMillis = write.sentMillis();
         while (!waiters.isEmpty() && isStored(waiters.getFirst().change())) {
@@ -151,7 +164,9 @@ final class StateWriter {
 
     /** Nothing is rolled back: the next write has the same pages, with their newest contents (Q4). */
     void onWriteFailed(Error failure) {
-        Objects.requireNonNull(inFlight).pages().forEach((page, change) -> changedPages.merge(page, change, Math::min));
+        changedPages.addAll(Objects.requireNonNull(inFlight).pages());
+        changedPages.addAll(roundPages);
+        roundPages.clear();
         inFlight = null;
         error = failure;
         dueMillis = context.steadyMillis;

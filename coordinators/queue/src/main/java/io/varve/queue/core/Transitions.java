@@ -70,6 +70,7 @@ final class Transitions {
      */
     void fail(Run run, Outcome outcome, long delayMillis, String reason) {
         report(run, outcome);
+        run.wasAbandoned = outcome != Outcome.RELEASED;
         int failures = Math.min(run.failures + 1, FAILURES_MAX);
         int limit = context.settings.deliveryLimit();
         if (limit > 0 && failures >= limit) {

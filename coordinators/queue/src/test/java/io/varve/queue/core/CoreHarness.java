@@ -38,6 +38,7 @@ final class CoreHarness implements QueuePort {
     QueueCore core;
     long logStartOffset;
     long truncatedTo = -1;
+    long damagedOffset = -1;
     boolean refusesWrites;
     boolean refusesCopies;
     Runnable afterWrite = () -> {};
@@ -85,7 +86,7 @@ final class CoreHarness implements QueuePort {
 
         @Override
         public int sizeBytes() {
-            return 100 * count;
+            return 100 * Math.min(count, 10_000);
         }
 
         @Override
@@ -334,6 +335,10 @@ final class CoreHarness implements QueuePort {
 
     @Override
     public void read(long offset, int maxBytes) {
+        if (offset == damagedOffset) {
+            answer(asking -> asking.onReadFailed(UNAVAILABLE));
+            return;
+        }
         answer(asking -> asking.onRead(new ReadResult(batchesFrom(offset, maxBytes), logStartOffset)));
     }
 

@@ -102,4 +102,24 @@ class DeadLettersTest extends CoreFixture {
         assertThat(next.take(2)).containsExactly(1L);
         assertThat(next.last().ranges()).containsExactly(new Grant.Range(1, 1, 1));
     }
+
+    @Test
+    void shouldRefuseARedriveAtThePendingLimit() {
+        maxPending = 1;
+        var worker = startWithRecords(2);
+        worker.ack(0, 1, Ack.Action.REJECT);
+        queue.advance(100);
+        List<Object> replies = new ArrayList<>();
+
+        for (long offset = 0; offset < 2; offset++) {
+            queue.core.redrive(List.of(offset), Reply.of(replies::add, error -> replies.add(error.getMessage())));
+            queue.run();
+        }
+
+        assertThat(replies)
+                .containsExactly(
+                        List.of(),
+                        "queue q, jobs-0 has 1 runs of unfinished records, and queue.max.pending is 1, so let workers"
+                                + " finish some before you repeat the redrive");
+    }
 }

@@ -184,4 +184,49 @@ class QueueDeliveryTest extends CoreFixture {
         queue.advance(3_000);
         assertThat(queue.closings).containsExactly((Error) null);
     }
+
+    @Test
+    void shouldGiveAStreamOnlyOneRecordThatMayHaveCrashedAWorker() {
+        var worker = start();
+        queue.append(5);
+        for (int i = 0; i < 2; i++) {
+            worker.take(5);
+            queue.core.leave(worker, QueueCore.Departure.LOST);
+            worker = queue.worker();
+        }
+        assertThat(worker.take(9)).containsExactly(0L);
+
+        queue.append(1);
+        assertThat(worker.take(9)).containsExactly(5L);
+        worker.ack(0, 0, Ack.Action.ACCEPT);
+        assertThat(worker.take(9)).containsExactly(1L);
+    }
+
+    @Test
+    void shouldReportARetryThatCannotBeReadAndDeliverTheOthers() {
+        var worker = start();
+        queue.append(1);
+        queue.append(2);
+        worker.take(3);
+        worker.ack(1, 1, Ack.Action.ACCEPT);
+        queue.damagedOffset = 0;
+
+        var next = failOver();
+        next.take(9);
+        assertThat(queue.core.status().error()).isNotNull();
+        queue.append(1);
+        queue.advance(100);
+
+        assertThat(next.take(9)).containsExactlyInAnyOrder(2L, 3L);
+    }
+
+    @Test
+    void shouldBoundTheStateOfABatchThatClaimsBillionsOfRecords() {
+        var worker = start();
+        queue.append(Integer.MAX_VALUE);
+
+        worker.take(1);
+
+        assertThat(queue.core.status().endOffset()).isEqualTo(1 << 22);
+    }
 }

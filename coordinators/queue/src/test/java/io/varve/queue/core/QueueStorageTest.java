@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.proto.coordinator.v1.QueueHead;
 import io.varve.proto.v1.ErrorReason;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -150,5 +151,33 @@ class QueueStorageTest extends CoreFixture {
 
         assertThat(reason(worker.ack(1, 1, Ack.Action.ACCEPT)))
                 .isEqualTo(ErrorReason.ERROR_REASON_INVALID_RECORD_STATE);
+    }
+
+    @Test
+    void shouldConfirmAHighPageWhileLowerOnesKeepChanging() {
+        var worker = start();
+        int pages = 300;
+        queue.append(pages * Pages.OFFSETS);
+        queue.core.configure(new QueueSettings(1_000, 0, 1 << 20, maxPending, backoff, null, mode));
+        worker.take(pages * Pages.OFFSETS);
+        Receipt receipt = worker.last().receipt();
+        int[] writes = {0};
+        boolean[] isConfirmed = {false};
+        queue.afterWrite = () -> {
+            for (long page = 0; page < pages - 1 && !isConfirmed[0] && writes[0] < 10; page++) {
+                long offset = page * Pages.OFFSETS + writes[0];
+                Ack accept = Ack.of(offset, offset, Ack.Action.ACCEPT, receipt);
+                queue.core.acknowledge(new AckRequest(List.of(accept), null, true, errors -> {}));
+            }
+            writes[0] += isConfirmed[0] ? 0 : 1;
+        };
+        long last = pages * Pages.OFFSETS - 1L;
+
+        Ack accept = Ack.of(last, last, Ack.Action.ACCEPT, receipt);
+        queue.core.acknowledge(new AckRequest(List.of(accept), null, true, errors -> isConfirmed[0] = true));
+        queue.run();
+
+        assertThat(isConfirmed[0]).isTrue();
+        assertThat(writes[0]).isEqualTo(2);
     }
 }
