@@ -23,7 +23,7 @@ public record BatchCheck(Kind kind, String detail) {
         BAD_CRC,
         /** Negative base offset, or one so high that the last offset overflows. */
         BAD_OFFSET,
-        /** Record count and last offset delta do not fit each other. */
+        /** Record count and last offset delta do not fit each other, or a producer's bytes cannot hold that many records. */
         BAD_COUNT,
         BAD_CODEC,
         /** A producer sent a control batch, or a transactional batch without a producer id. */
@@ -39,6 +39,9 @@ public record BatchCheck(Kind kind, String detail) {
     }
 
     private static final BatchCheck VALID = new BatchCheck(Kind.VALID, "");
+
+    /** A record's length, attributes, two deltas, key length, value length and header count take a byte each. */
+    private static final int RECORD_BYTES_MIN = 7;
 
     public boolean isValid() {
         return kind == Kind.VALID;
@@ -115,6 +118,13 @@ public record BatchCheck(Kind kind, String detail) {
             return failed(
                     Kind.BAD_COUNT,
                     "the batch declares " + count + " records, but its last offset delta is " + lastOffsetDelta);
+        }
+        int countMax = (sizeBytes - BatchHeader.SIZE_BYTES) / RECORD_BYTES_MIN;
+        if (count > countMax && BatchHeader.codec(b, at) == BatchCodec.NONE) {
+            return failed(
+                    Kind.BAD_COUNT,
+                    "the batch declares " + count + " records, but its " + sizeBytes + " bytes can hold at most "
+                            + countMax);
         }
         return checkProducer(b, at);
     }

@@ -64,6 +64,36 @@ class BatchCheckTest {
     }
 
     @Test
+    void shouldRefuseOnlyFromAProducerMoreRecordsThanTheBytesCanHold() {
+        ByteBuffer b = smallestRecords(BatchCodec.NONE, 10);
+        assertThat(b.limit()).isEqualTo(BatchHeader.SIZE_BYTES + 70);
+        assertThat(BatchCheck.checkProduced(b, 0, b.limit(), LIMIT).kind()).isEqualTo(Kind.VALID);
+
+        for (int count : new int[] {11, Integer.MAX_VALUE}) {
+            seal(b.putInt(BatchHeader.RECORD_COUNT_AT, count).putInt(BatchHeader.LAST_OFFSET_DELTA_AT, count - 1));
+
+            assertThat(BatchCheck.checkProduced(b, 0, b.limit(), LIMIT).kind()).isEqualTo(Kind.BAD_COUNT);
+            assertThat(BatchCheck.check(b, 0, b.limit(), LIMIT).kind()).isEqualTo(Kind.VALID);
+        }
+    }
+
+    @Test
+    void shouldAcceptCompressedRecordsOfFewerThanSevenBytesEach() {
+        ByteBuffer b = smallestRecords(BatchCodec.GZIP, 1_000);
+
+        assertThat(b.limit()).isLessThan(7_000);
+        assertThat(BatchCheck.checkProduced(b, 0, b.limit(), LIMIT).kind()).isEqualTo(Kind.VALID);
+    }
+
+    private static ByteBuffer smallestRecords(BatchCodec codec, int count) {
+        BatchBuilder builder = new BatchBuilder(codec, LIMIT);
+        for (int i = 0; i < count; i++) {
+            builder.tryAppend(0, (byte[]) null, null, List.of());
+        }
+        return builder.build();
+    }
+
+    @Test
     void shouldRefuseASecondBatchBehindTheFirst() {
         ByteBuffer two = ByteBuffer.allocate(2 * batch.limit())
                 .put(batch.duplicate())
