@@ -39,6 +39,9 @@ public final class ReadSession implements AutoCloseable {
         void onStall(Error why, boolean othersWait);
     }
 
+    /** The key, in the metadata of a failed {@link #read}, of the offset after the batch that cannot be decoded. */
+    public static final String BATCH_END_OFFSET = "batchEndOffset";
+
     private static final long SHARE_BYTES_MIN = 64 << 10;
     private static final long STALL_CHECK_MILLIS = 1_000;
 

@@ -5,6 +5,7 @@ import com.google.common.util.concurrent.MoreExecutors;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.Scatter;
 import io.varve.broker.security.Caller;
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardReadRequest;
 import io.varve.proto.internal.v1.ForwardReadResponse;
 import io.varve.proto.v1.Error;
@@ -21,6 +22,7 @@ import io.varve.replication.Append;
 import io.varve.replication.Delivery;
 import io.varve.replication.ReadIsolation;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -60,6 +62,7 @@ final class RecordRead implements ReadHandle.Listener {
     private @Nullable ReadResponse empty;
     private boolean isTimeUp;
     private long skippedBytes;
+    private long batchEnd; // of the batch that is being decoded
 
     private RecordRead(ReadSession session, ReadRequest request) {
         this.session = session;
@@ -166,10 +169,13 @@ final class RecordRead implements ReadHandle.Listener {
                     decode(delivery);
                 }
             } catch (InvalidBatchException e) { // The producer's records are malformed, although the CRC is right.
-                response.completeExceptionally(new BrokerException(
+                response.completeExceptionally(new BrokerException(ErrorReasons.error(
                         ErrorReason.ERROR_REASON_CORRUPT_MESSAGE,
                         "partition " + partition + ": a batch at or after offset " + offset + " is corrupt: "
-                                + e.getMessage()));
+                                + e.getMessage(),
+                        "",
+                        Outcome.OUTCOME_NOT_APPLIED,
+                        Map.of(ReadSession.BATCH_END_OFFSET, Long.toString(batchEnd)))));
             } catch (RuntimeException | java.lang.Error e) { // The client must get a response in every case.
                 response.completeExceptionally(e);
             } finally {
@@ -211,7 +217,7 @@ final class RecordRead implements ReadHandle.Listener {
         for (int at = 0; at < bytes.limit(); ) {
             int size = BatchHeader.sizeInBytes(bytes, at);
             int leaderEpoch = BatchHeader.partitionLeaderEpoch(bytes, at);
-            long batchEnd = BatchHeader.nextOffset(bytes, at);
+            batchEnd = BatchHeader.nextOffset(bytes, at);
             BatchReader records = VisibleBatches.isAborted(aborted, bytes, at)
                     ? null
                     : BatchReader.of(bytes.slice(at, size), StoredRecords.DECOMPRESSED_MAX); // T16

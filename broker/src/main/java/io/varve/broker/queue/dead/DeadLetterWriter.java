@@ -34,9 +34,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans and writes the dead letters of all queues on one node (Q11, Q12). The work runs on the call threads. Every
- * future completes within 20 seconds, on any thread, and fails with a {@link BrokerException}. <i>Thread-safe</i>; no
- * method blocks.
+ * Plans and writes the dead letters of all queues on one node (Q11, Q12). The work runs on the call threads. Each
+ * read and each append has a time limit, but the wait for a turn has none. Futures complete on any thread, and fail with
+ * a {@link BrokerException}. <i>Thread-safe</i>; no method blocks.
  */
 public final class DeadLetterWriter {
     static final int RECORDS_MAX = 500;
@@ -50,17 +50,29 @@ public final class DeadLetterWriter {
     /** No batch is sent while this many bytes are in flight. */
     private static final long IN_FLIGHT_BYTES_MAX = 32 << 20;
 
-    /** The limit for reading, including the wait for a turn, and then again for appending or for a producer id. */
+    /** The limit for one read, for appending, and for a producer id. */
     private static final Duration STEP_TIMEOUT = Duration.ofSeconds(10);
+
+    /** A plan begins no further read this long after its first dead letter, so that slow reads give other cores a turn. */
+    private static final Duration PLAN_TIME = Duration.ofSeconds(2);
 
     private final DataPlane plane;
     private final PeerCalls peers;
     private final Supplier<MetadataImage> image;
+    private final Duration planTime;
+    private final Duration readTimeout;
     private final AtomicLong inFlightBytes = new AtomicLong();
     private final Map<CompletableFuture<Void>, Runnable> waiting = new LinkedHashMap<>(); // guarded by this
     private int readers; // guarded by this
 
     public DeadLetterWriter(DataPlane plane, PeerCalls peers, Supplier<MetadataImage> image) {
+        this(plane, peers, image, PLAN_TIME, STEP_TIMEOUT);
+    }
+
+    DeadLetterWriter(
+            DataPlane plane, PeerCalls peers, Supplier<MetadataImage> image, Duration planTime, Duration readTimeout) {
+        this.planTime = planTime;
+        this.readTimeout = readTimeout;
         this.plane = plane;
         this.peers = peers;
         this.image = image;
@@ -81,7 +93,8 @@ public final class DeadLetterWriter {
     }
 
     /**
-     * Chooses a partition and a producer id for the longest prefix of the records that fits into one batch.
+     * Chooses a partition and a producer id for the longest prefix of the records that fits into one batch and
+     * can be read in about {@link #PLAN_TIME}.
      *
      * @param records at least one, in offset order
      * @param previous the core's last batch, which was copied; null if there is none
@@ -94,7 +107,7 @@ public final class DeadLetterWriter {
                     image.get(), source, topic, plane.limits().maxBatchBytes());
             DeadLetter.Source letters = letters(source, target);
             target.requireRoom(letters.headersBytes(candidates.get(0)));
-            Prefix prefix = new Prefix(letters, target);
+            Prefix prefix = new Prefix(letters, target, planTime);
             return read(letters, candidates, prefix)
                     .thenCompose(done -> withProducer(prefix.batch, target, source, previous));
         });
@@ -141,22 +154,20 @@ public final class DeadLetterWriter {
             DeadLetter.Source letters, List<DeadRecord> records, OriginalReader.Sink sink) {
         boolean copiesRecords =
                 image.get().groupConfig(letters.partition().queue()).copiesDeadRecords();
-        CompletableFuture<Void> done = limited(new CompletableFuture<>());
-        inTurn(done, () -> new OriginalReader(plane, letters, records, sink, done).start(copiesRecords));
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        inTurn(done, () -> new OriginalReader(plane, letters, records, sink, done, readTimeout).start(copiesRecords));
         // Records are read by the topic's name, so a topic that was recreated meanwhile must not count.
         return done.thenRun(() -> sourceTopic(letters.partition()));
     }
 
-    /** Starts a reader when fewer than {@link #READERS_MAX} are running, unless it is done before. */
+    /** Starts a reader when fewer than {@link #READERS_MAX} are running. */
     private void inTurn(CompletableFuture<Void> done, Runnable start) {
         synchronized (this) {
             waiting.put(done, start);
         }
         var unused = done.whenComplete((result, failure) -> {
             synchronized (this) {
-                if (waiting.remove(done) == null) {
-                    readers--;
-                }
+                readers--;
             }
             startNext();
         });
@@ -244,9 +255,12 @@ public final class DeadLetterWriter {
         private final DeadLetterBatch.Builder batch = DeadLetterBatch.newBuilder();
         private final DeadLetter.Source letters;
         private final long roomBytes;
+        private final Duration time;
         private long usedBytes;
+        private long firstNanos;
 
-        Prefix(DeadLetter.Source letters, DeadLetterTarget target) {
+        Prefix(DeadLetter.Source letters, DeadLetterTarget target, Duration time) {
+            this.time = time;
             this.letters = letters;
             this.roomBytes = target.roomBytes();
         }
@@ -259,8 +273,16 @@ public final class DeadLetterWriter {
             if (batch.getOffsetsCount() > 0 && usedBytes > Math.min(roomBytes, BATCH_BYTES)) {
                 return false;
             }
+            if (batch.getOffsetsCount() == 0) {
+                firstNanos = System.nanoTime();
+            }
             batch.addOffsets(record.offset());
             return true;
+        }
+
+        @Override
+        public boolean isSatisfied() {
+            return batch.getOffsetsCount() > 0 && System.nanoTime() - firstNanos >= time.toNanos();
         }
     }
 

@@ -12,8 +12,10 @@ import io.varve.proto.v1.ReadResponse;
 import io.varve.proto.v1.StoredRecord;
 import io.varve.queue.core.DeadRecord;
 import io.varve.record.CodecMissingException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Reads the originals of dead records from this node's replica, one read at a time, and hands their dead letters to a
@@ -29,6 +31,11 @@ final class OriginalReader {
     interface Sink {
         /** Returns whether it wants the next one too. */
         boolean take(DeadRecord record, DeadLetter letter);
+
+        /** Returns whether it has enough, so that no further read begins. */
+        default boolean isSatisfied() {
+            return false;
+        }
     }
 
     private final DataPlane plane;
@@ -36,20 +43,26 @@ final class OriginalReader {
     private final List<DeadRecord> records;
     private final Sink sink;
     private final CompletableFuture<Void> done;
+    private final Duration readTimeout;
     private int next;
 
-    /** @param done completes after the last dead letter; if it is completed from outside, reading stops */
+    /**
+     * @param done completes after the last dead letter
+     * @param readTimeout the limit for each read; there is none for all together, which would discard the progress
+     */
     OriginalReader(
             DataPlane plane,
             DeadLetter.Source source,
             List<DeadRecord> records,
             Sink sink,
-            CompletableFuture<Void> done) {
+            CompletableFuture<Void> done,
+            Duration readTimeout) {
         this.plane = plane;
         this.source = source;
         this.records = records;
         this.sink = sink;
         this.done = done;
+        this.readTimeout = readTimeout;
     }
 
     /** @param copiesRecords false if the dead letters have only headers, so that nothing is read */
@@ -65,7 +78,8 @@ final class OriginalReader {
 
     /** @param isAlone whether only the next record's batch is read */
     private void read(boolean isAlone) {
-        if (done.isDone()) {
+        if (done.isDone() || sink.isSatisfied()) {
+            done.complete(null);
             return;
         }
         long first = records.get(next).offset();
@@ -78,23 +92,24 @@ final class OriginalReader {
                 .setAllowForward(false)
                 .build();
         ReadSession session = plane.reads(Caller.cluster(), (why, othersWait) -> {});
-        var unusedClose = done.whenComplete((result, failure) -> session.close());
         var unused = session.read(request)
-                .whenCompleteAsync(
+                .orTimeout(readTimeout.toMillis(), TimeUnit.MILLISECONDS)
+                .handleAsync(
                         (response, failure) -> {
-                            try {
-                                if (failure == null) {
-                                    onRead(response);
-                                } else {
-                                    onFailed(BrokerException.unwrap(failure), isAlone);
-                                }
-                            } catch (RuntimeException e) {
-                                done.completeExceptionally(e);
-                            } finally {
-                                session.close();
+                            if (failure == null) {
+                                onRead(response);
+                            } else {
+                                onFailed(BrokerException.unwrap(failure), isAlone);
                             }
+                            return null;
                         },
-                        plane.resources().calls());
+                        plane.resources().calls())
+                .whenComplete((handled, failure) -> {
+                    session.close();
+                    if (failure != null) {
+                        done.completeExceptionally(failure);
+                    }
+                });
     }
 
     private long lastNearbyOffset() {
@@ -118,12 +133,12 @@ final class OriginalReader {
                                     response.getHighWatermark()));
         }
         for (StoredRecord original : response.getRecordsList()) {
-            omitBelow(original.getOffset());
+            omitBelow(original.getOffset(), Omission.DELETED); // Compaction has removed them.
             if (!done.isDone() && records.get(next).offset() == original.getOffset()) {
                 emit(source.copyOf(records.get(next), original));
             }
         }
-        omitBelow(response.getNextOffset());
+        omitBelow(response.getNextOffset(), Omission.DELETED);
         read(false);
     }
 
@@ -136,6 +151,7 @@ final class OriginalReader {
             done.completeExceptionally(cause);
         } else if (wasAlone) {
             omit(Omission.UNREADABLE);
+            omitBelow(batchEndOffset(cause), Omission.UNREADABLE);
         } else {
             read(true); // The damaged batch may be a later one.
             return;
@@ -143,10 +159,16 @@ final class OriginalReader {
         read(false);
     }
 
-    /** Compaction has removed the records that a read passes without returning them. */
-    private void omitBelow(long offset) {
+    /** Returns the offset after the batch that could not be read, or 0 if it is unknown. */
+    private static long batchEndOffset(Throwable cause) {
+        return cause instanceof BrokerException known
+                ? Long.parseLong(known.error().getMetadataOrDefault(ReadSession.BATCH_END_OFFSET, "0"))
+                : 0;
+    }
+
+    private void omitBelow(long offset, Omission why) {
         while (!done.isDone() && records.get(next).offset() < offset) {
-            omit(Omission.DELETED);
+            omit(why);
         }
     }
 

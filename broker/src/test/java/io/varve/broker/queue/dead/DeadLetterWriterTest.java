@@ -4,6 +4,7 @@ package io.varve.broker.queue.dead;
 import static io.varve.broker.fixture.TestProducer.refusal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.data.AppendOptions;
@@ -33,12 +34,15 @@ import io.varve.record.BatchHeader;
 import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,7 +59,9 @@ class DeadLetterWriterTest {
 
     @BeforeEach
     void start(@TempDir Path directory) {
-        node = new TestDataPlane(directory);
+        TestDataPlane.Setup setup = new TestDataPlane.Setup();
+        setup.tailBytes = 0; // Dead records are rarely the newest ones.
+        node = new TestDataPlane(directory, setup);
         node.image.plus(new MetadataRecord.GroupConfigRecord("mailers", GroupConfig.NATIVE_DEFAULTS));
         writer = new DeadLetterWriter(node.plane, peers, node.image);
     }
@@ -137,7 +143,7 @@ class DeadLetterWriterTest {
         target(1, Map.of("max.message.bytes", "10000"));
         produce(text("deleted"));
         produce(text("before"));
-        appendMalformed();
+        appendMalformed(1);
         produce(text("x".repeat(10_000)), text("after"));
         DeadLetterBatch batch =
                 writer.plan(SOURCE, "dlq", dead(0, 1, 2, 3, 4), null).join();
@@ -263,6 +269,56 @@ class DeadLetterWriterTest {
         assertThat(column(DeadLetterHeaders.OFFSET)).hasSize(40).doesNotHaveDuplicates();
     }
 
+    @Test
+    void shouldOmitAllRecordsOfAnUnreadableBatchWithoutReadingItForEach() throws Exception {
+        target(1, Map.of());
+        appendMalformed(100);
+        produce(text("after"));
+        List<DeadRecord> records = dead(LongStream.rangeClosed(0, 100).toArray());
+        var hurried = new DeadLetterWriter(node.plane, peers, node.image, Duration.ZERO, Duration.ofSeconds(10));
+
+        DeadLetterBatch ofOneRead = hurried.plan(SOURCE, "dlq", records, null).join();
+        write(records);
+
+        assertThat(ofOneRead.getOffsetsCount()).isEqualTo(100);
+        assertThat(column(DeadLetterHeaders.OMITTED).subList(0, 100)).containsOnly("unreadable");
+        assertThat(letters().get(100).getValue().toStringUtf8()).isEqualTo("after");
+    }
+
+    @Test
+    void shouldPlanWhatItHasWhenItsTimeIsUpButCopyAWholeStoredBatch() throws Exception {
+        target(1, Map.of());
+        node.fill(1, 201, 10);
+        List<DeadRecord> records = dead(0, 1, 100, 200);
+        DeadLetterBatch stored = writer.plan(SOURCE, "dlq", records, null).join();
+        var hurried = new DeadLetterWriter(node.plane, peers, node.image, Duration.ZERO, Duration.ofSeconds(10));
+
+        DeadLetterBatch planned = hurried.plan(SOURCE, "dlq", records, null).join();
+        hurried.copy(SOURCE, stored, records).join();
+
+        assertThat(planned.getOffsetsList()).containsExactly(0L, 1L);
+        assertThat(column(DeadLetterHeaders.OFFSET)).containsExactly("0", "1", "100", "200");
+    }
+
+    @Test
+    void shouldNotCountTheWaitForATurnAgainstACore() throws Exception {
+        target(1, Map.of());
+        node.fill(1, 3, 10);
+        var impatient = new DeadLetterWriter(node.plane, peers, node.image, Duration.ZERO, Duration.ofSeconds(1));
+        node.cold.pause();
+        var plans = Stream.generate(() -> impatient.plan(SOURCE, "dlq", dead(0), null))
+                .limit(5)
+                .toList();
+
+        await().until(() -> plans.stream().filter(CompletableFuture::isDone).count() >= 4);
+        node.cold.resume();
+
+        assertThat(plans.stream()
+                        .map(plan ->
+                                plan.handle((batch, failure) -> failure == null).join()))
+                .containsExactlyInAnyOrder(false, false, false, false, true);
+    }
+
     private UUID target(int leader, Map<String, String> configs) throws Exception {
         Map<String, String> all = new HashMap<>(configs);
         all.put(ENABLE, "true");
@@ -295,9 +351,9 @@ class DeadLetterWriterTest {
         node.plane.appends().append(Caller.cluster(), request.build()).join();
     }
 
-    /** The batch has a valid CRC, but its record claims more bytes than there are. */
-    private void appendMalformed() {
-        byte[] batch = TestBatch.of(1, 10);
+    /** The batch has a valid CRC, but its first record claims more bytes than it has. */
+    private void appendMalformed(int records) {
+        byte[] batch = TestBatch.of(records, 10);
         batch[BatchHeader.SIZE_BYTES] = 100;
         ByteBuffer bytes = ByteBuffer.wrap(batch);
         bytes.putInt(BatchHeader.CRC_AT, BatchHeader.computeCrc(bytes, 0));
