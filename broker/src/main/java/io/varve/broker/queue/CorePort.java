@@ -45,6 +45,7 @@ final class CorePort implements QueuePort {
     private final OpenCore core;
     private final QueuePartition partition;
     private final ReadSession reads;
+    private final PinnedMemory pinned = new PinnedMemory();
     private @Nullable CoreReader head;
     private @Nullable CoreReader shortRead;
 
@@ -120,7 +121,7 @@ final class CorePort implements QueuePort {
     @Override
     public void openHead(int number, long offset, int lastReadEpoch) {
         closeHead();
-        CoreReader reader = new CoreReader(node, core, reads, false, new Head(number));
+        CoreReader reader = new CoreReader(node, core, reads, pinned, false, new Head(number));
         head = reader;
         reader.start(offset, lastReadEpoch, 0);
         // A reader without credit is silent. This query follows it through the partition's loop, so its answer
@@ -178,7 +179,7 @@ final class CorePort implements QueuePort {
 
     @Override
     public boolean isMemoryShort() {
-        return reads.isFull();
+        return pinned.isExcessive() || reads.isFull();
     }
 
     // ---- dead letters
@@ -238,7 +239,7 @@ final class CorePort implements QueuePort {
     }
 
     private final class ShortRead implements CoreReader.Sink {
-        final CoreReader reader = new CoreReader(node, core, reads, true, this);
+        final CoreReader reader = new CoreReader(node, core, reads, pinned, true, this);
 
         @Override
         public void onBatches(QueueCore open, ReadResult result, boolean isAtEnd) {

@@ -59,6 +59,7 @@ final class CoreReader implements ReadHandle.Listener {
     private final NodeQueues node;
     private final OpenCore core;
     private final ReadSession reads;
+    private final PinnedMemory pinned;
     private final QueueSettings.Mode mode;
     private final boolean readsOnce;
     private final Sink sink;
@@ -68,10 +69,11 @@ final class CoreReader implements ReadHandle.Listener {
     private @Nullable ReadHandle handle; // guarded by this
 
     /** @param readsOnce whether the reader stops after its first batches */
-    CoreReader(NodeQueues node, OpenCore core, ReadSession reads, boolean readsOnce, Sink sink) {
+    CoreReader(NodeQueues node, OpenCore core, ReadSession reads, PinnedMemory pinned, boolean readsOnce, Sink sink) {
         this.node = node;
         this.core = core;
         this.reads = reads;
+        this.pinned = pinned;
         this.mode = core.leadership().settings().mode();
         this.readsOnce = readsOnce;
         this.sink = sink;
@@ -154,7 +156,12 @@ final class CoreReader implements ReadHandle.Listener {
     }
 
     private List<StoredBatch> split(ByteBuf read, Delivery delivery) {
-        return StoredBatch.split(read, delivery.aborted(), mode, node.slicersBytes);
+        return StoredBatch.split(
+                read,
+                delivery.aborted(),
+                mode,
+                node.slicersBytes,
+                pinned.add(delivery.memoryBytes(), read.readableBytes()));
     }
 
     @Override

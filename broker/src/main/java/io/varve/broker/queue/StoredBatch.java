@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** One batch within the buffer of a read. One thread uses it at a time; {@link #retain} and {@link #release} are thread-safe. */
@@ -44,12 +45,13 @@ final class StoredBatch implements QueueBatch {
     private final int leaderEpoch;
     private final int recordCount;
     private final AtomicLong slicersBytes;
+    private final IntConsumer onReleased;
     private final AtomicInteger references = new AtomicInteger(1);
     private @Nullable BatchContents contents; // null until it is scanned
     private @Nullable BatchSlicer slicer;
     private boolean isUnsliceable;
 
-    private StoredBatch(ByteBuf read, int at, ByteBuffer header, AtomicLong slicersBytes) {
+    private StoredBatch(ByteBuf read, int at, ByteBuffer header, AtomicLong slicersBytes, IntConsumer onReleased) {
         this.read = read.retain();
         this.at = at;
         this.sizeBytes = BatchHeader.sizeInBytes(header, 0);
@@ -58,20 +60,26 @@ final class StoredBatch implements QueueBatch {
         this.leaderEpoch = BatchHeader.partitionLeaderEpoch(header, 0);
         this.recordCount = BatchHeader.recordCount(header, 0);
         this.slicersBytes = slicersBytes;
+        this.onReleased = onReleased;
     }
 
     /**
      * Splits a read into its batches by their headers. The caller keeps its reference to the buffer.
      *
      * @param slicersBytes counts the heap of all slicers on the node
+     * @param onReleased receives the size of each batch when its last reference is released
      */
     static List<StoredBatch> split(
-            ByteBuf read, List<AbortedRange> aborted, QueueSettings.Mode mode, AtomicLong slicersBytes) {
+            ByteBuf read,
+            List<AbortedRange> aborted,
+            QueueSettings.Mode mode,
+            AtomicLong slicersBytes,
+            IntConsumer onReleased) {
         var abortedByProducer = VisibleBatches.byProducer(aborted);
         List<StoredBatch> batches = new ArrayList<>();
         for (int at = read.readerIndex(); at < read.writerIndex(); ) {
             ByteBuffer header = read.nioBuffer(at, BatchHeader.SIZE_BYTES).slice();
-            StoredBatch batch = new StoredBatch(read, at, header, slicersBytes);
+            StoredBatch batch = new StoredBatch(read, at, header, slicersBytes, onReleased);
             if (VisibleBatches.isAborted(abortedByProducer, header, 0)) {
                 batch.contents = BatchContents.Whole.NONE; // Q19
             } else if (!BatchScanner.needsScan(header, 0, mode)) {
@@ -196,6 +204,7 @@ final class StoredBatch implements QueueBatch {
                 slicersBytes.addAndGet(-slicer.heapBytes());
             }
             read.release();
+            onReleased.accept(sizeBytes);
         }
     }
 }

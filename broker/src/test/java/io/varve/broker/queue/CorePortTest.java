@@ -161,6 +161,25 @@ class CorePortTest extends QueueFixture {
     }
 
     @Test
+    void shouldNotKeepAWholeBacklogInMemoryForAFewDelayedRecords() {
+        start(setup -> setup.tailBytes = 0);
+        node.configure(TopicConfigCatalog.DELAYED_DELIVERY, "true");
+        broker.queues.imageChanged();
+        String due = Long.toString(System.currentTimeMillis() + 3_600_000);
+        for (int i = 0; i < 80; i++) {
+            appendOne(1_000, "later", RecordHeader.of(BatchScanner.DELIVER_AT_HEADER, due));
+            node.fill(0, 1, 200_000);
+        }
+        TestWorker worker = worker();
+
+        for (int i = 0; i < 80; i++) {
+            assertThat(worker.drain(1)).containsExactly(2L * i + 1);
+            assertThat(node.readBudget().usedBytes()).isLessThan(10 << 20);
+        }
+        assertThat(status().records().delayed()).isEqualTo(80);
+    }
+
+    @Test
     void shouldCountRecordsThatWereTrimmedBeforeTheCoreOpenedAsExpired() {
         start();
         node.fill(0, 5, 10);
