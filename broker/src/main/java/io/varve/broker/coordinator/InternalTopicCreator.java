@@ -55,6 +55,11 @@ public final class InternalTopicCreator {
         this.maxBatchBytes = maxBatchBytes;
     }
 
+    /** Returns this node's batch limit, with which it would create the topic. */
+    public int maxBatchBytes() {
+        return maxBatchBytes;
+    }
+
     public boolean exists() {
         return image.get().topic(topic.name()).isPresent();
     }

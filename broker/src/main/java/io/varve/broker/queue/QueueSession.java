@@ -18,6 +18,8 @@ import io.varve.queue.core.QueueCore.Departure;
 import io.varve.queue.core.QueuePartition;
 import io.varve.queue.leader.WorkerSession;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -27,6 +29,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One worker of one queue on this node. It takes records either as a stream, with {@link #addCredit}, or by polling, with {@link #fetch}. It checks
@@ -63,6 +66,10 @@ public final class QueueSession {
     private final AtomicInteger unansweredAcks = new AtomicInteger();
     private final AtomicBoolean isClosed = new AtomicBoolean();
     private final AtomicBoolean waitsForRoom = new AtomicBoolean();
+
+    /** Acknowledgements that wait to learn whether their partition has state. The limit for acknowledgements bounds it. Confined to the loop. */
+    private final Map<QueuePartition, List<Consumer<@Nullable Error>>> awaitingState = new HashMap<>();
+
     private volatile Caller caller; // volatile: set by the connection, read by the loop
     private boolean isQuotaTimerSet; // confined to the loop
 
@@ -219,15 +226,38 @@ public final class QueueSession {
             countAcks(-count);
             result.complete(errors);
         };
-        node.loop.post(() -> {
-            // Opening stores state (Q2), so a late acknowledgement would create a deleted queue again.
-            if (byHolder || node.cores.isOpen(key) || node.image.get().hasGroupConfig(queue)) {
+        Consumer<@Nullable Error> proceed = refusal -> {
+            if (refusal == null) {
                 worker.acknowledge(key, acks, byHolder, isUrgent, reply);
             } else {
-                reply.accept(WorkerSession.refuseAll(count, noLocks(key)));
+                reply.accept(WorkerSession.refuseAll(count, refusal));
+            }
+        };
+        node.loop.post(() -> {
+            List<Consumer<@Nullable Error>> earlier = awaitingState.get(key);
+            if (earlier != null) {
+                earlier.add(proceed);
+            } else if (byHolder || node.cores.isOpen(key) || node.image.get().hasGroupConfig(queue)) {
+                proceed.accept(null);
+            } else {
+                awaitState(key, proceed);
             }
         });
         return result;
+    }
+
+    /** Opening stores state (Q2), so a late acknowledgement would create a deleted queue again. It runs on the loop. */
+    private void awaitState(QueuePartition key, Consumer<@Nullable Error> first) {
+        List<Consumer<@Nullable Error>> waiting = new ArrayList<>();
+        waiting.add(first);
+        awaitingState.put(key, waiting);
+        var unused = node.states
+                .hasState(key)
+                .whenComplete((hasState, failure) -> node.loop.post(() -> {
+                    awaitingState.remove(key);
+                    Error refusal = failure != null ? BrokerException.errorOf(failure) : hasState ? null : noLocks(key);
+                    waiting.forEach(next -> next.accept(refusal));
+                }));
     }
 
     private Error noLocks(QueuePartition key) {

@@ -26,6 +26,9 @@ import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.QueueStart;
+import io.varve.proto.internal.v1.QueueStarts;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.queue.core.Ack;
@@ -202,6 +205,31 @@ class QueueSessionTest extends QueueFixture {
 
         assertThat(errors.get(0).getMessage()).contains("was deleted");
         assertThat(broker.queues.parts.states().describe("deleted").join()).isEmpty();
+    }
+
+    @Test
+    void shouldAcceptAReceiptOfAQueueThatHasStateButNoConfigsAndNoOpenCore() throws Exception {
+        start();
+        var start = QueueStart.newBuilder().setTopicId(Uuids.toBytes(TOPIC)).setPartitionCount(2);
+        var states = broker.queues.parts.states();
+        states.start(QueueStarts.newBuilder()
+                        .setQueue("shared")
+                        .addPartitions(start)
+                        .build())
+                .join();
+        node.fill(0, 2, 10);
+        TestWorker worker = session(Caller.cluster(), "shared").attach();
+        Taken taken = worker.fetch(1);
+        worker.drain(1); // Its write stores an end offset above the first record (Q18).
+        broker.queues.parts.onIsolated(true);
+        next(worker.detached);
+        broker.queues.parts.onIsolated(false);
+        List<Ack> acks = List.of(Ack.of(0, 0, Ack.Action.ACCEPT, taken.receipt()));
+
+        assertThat(worker.acknowledge(taken, Ack.Action.ACCEPT)).isEmpty();
+        assertThat(worker.session.acknowledge(TOPIC, 1, acks, false, true).join())
+                .containsOnlyKeys(0);
+        assertThat(states.describe("shared").join()).hasSize(1);
     }
 
     @Test

@@ -64,6 +64,7 @@ final class QueueCreation {
     }
 
     CompletableFuture<Void> prepareNative(Caller caller, String queue) {
+        requireBatchLimit();
         return cluster.stored(caller, queue)
                 .thenCompose(stored -> stored.isEmpty()
                         ? cluster.retrying(caller, () -> configs.storeNativeDefaults(caller, queue))
@@ -102,6 +103,7 @@ final class QueueCreation {
         List<TopicImage> read =
                 request.getTopicsList().stream().distinct().map(cluster::topic).toList();
         Map<String, String> chosen = chosenConfigs(request);
+        requireBatchLimit();
         var response = CreateQueueResponse.newBuilder();
         return cluster.stored(caller, queue)
                 .thenCompose(stored -> {
@@ -207,6 +209,13 @@ final class QueueCreation {
                 }
             }
             return cluster.retrying(caller, () -> cluster.states().start(starts.build()));
+        });
+    }
+
+    /** A queue that could not be opened must leave no configs and no dead-letter topic behind. */
+    private void requireBatchLimit() {
+        cluster.states().batchLimitRefusal().ifPresent(refusal -> {
+            throw new BrokerException(refusal);
         });
     }
 

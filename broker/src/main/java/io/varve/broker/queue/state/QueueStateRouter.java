@@ -8,6 +8,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.metadata.machine.FeatureLevels;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.coordinator.v1.QueueHead;
 import io.varve.proto.coordinator.v1.QueuePage;
@@ -35,6 +36,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +57,9 @@ public final class QueueStateRouter {
 
     /** Writes are combined until a request has this size. */
     private static final int REQUEST_BYTES = 1 << 20;
+
+    /** A batch must hold the largest write, and the keys and the framing of its records (Q3). */
+    private static final int BATCH_BYTES_MIN = 2 * QueueStates.MAX_WRITE_BYTES;
 
     /** The state that a core starts with. */
     public record Opened(QueueHead head, SortedMap<Long, QueuePage> pages) {}
@@ -97,6 +102,36 @@ public final class QueueStateRouter {
                         Map.of())));
             }
         });
+    }
+
+    /** Returns why no queue can be created or opened, if the largest write of a core would be refused forever. */
+    public Optional<Error> batchLimitRefusal() {
+        if (creator.maxBatchBytes() < BATCH_BYTES_MIN) {
+            return tooLow(
+                    "max.batch.bytes of node " + topic.self(),
+                    creator.maxBatchBytes(),
+                    "raise max.batch.bytes on all nodes");
+        }
+        String name = QueueStates.TOPIC.name();
+        return topic.image()
+                .topic(name)
+                .map(found -> found.configs().get(TopicConfigCatalog.MAX_MESSAGE_BYTES))
+                .map(Long::parseLong)
+                .filter(limit -> limit < BATCH_BYTES_MIN)
+                .flatMap(limit -> tooLow(
+                        TopicConfigCatalog.MAX_MESSAGE_BYTES + " of topic " + name,
+                        limit,
+                        "raise it with varve topic alter"));
+    }
+
+    private static Optional<Error> tooLow(String setting, long limit, String hint) {
+        return Optional.of(ErrorReasons.error(
+                ErrorReason.ERROR_REASON_INVALID_CONFIG,
+                "queues store their state in batches of up to " + BATCH_BYTES_MIN + " bytes, but " + setting + " is "
+                        + limit,
+                hint,
+                Outcome.OUTCOME_NOT_APPLIED,
+                Map.of()));
     }
 
     // ---- the calls of leaders
@@ -209,6 +244,16 @@ public final class QueueStateRouter {
                 .thenApply(AdministerQueueStateResponse::getPartitionsList);
     }
 
+    /** Finds out whether a partition has state, without creating it. */
+    public CompletableFuture<Boolean> hasState(QueuePartition partition) {
+        QueueStateKey key = StateMessages.key(partition);
+        return describe(partition.queue())
+                .thenApply(stored -> stored.stream()
+                        .map(StoredQueuePartition::getDescription)
+                        .anyMatch(one -> one.getPartition() == key.getPartition()
+                                && one.getTopicId().equals(key.getTopicId())));
+    }
+
     /** See {@link QueueStates#start}. */
     public CompletableFuture<Void> start(QueueStarts starts) {
         return ready().thenCompose(ready -> administer(
@@ -240,10 +285,11 @@ public final class QueueStateRouter {
     // ---- requests
 
     private CompletableFuture<Void> ready() {
-        var refusal = FeatureLevels.queueRefusal(topic.image()); // Q23
+        Optional<Error> refusal = FeatureLevels.queueRefusal(topic.image()) // Q23
+                .map(why -> BrokerException.errorOf(why, Outcome.OUTCOME_NOT_APPLIED))
+                .or(this::batchLimitRefusal);
         if (refusal.isPresent()) {
-            return CompletableFuture.failedFuture(
-                    new BrokerException(BrokerException.errorOf(refusal.get(), Outcome.OUTCOME_NOT_APPLIED)));
+            return CompletableFuture.failedFuture(new BrokerException(refusal.get()));
         }
         return Futures.withBrokerErrors(creator.ready().copy().orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
     }

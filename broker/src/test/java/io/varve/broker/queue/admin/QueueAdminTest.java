@@ -22,6 +22,7 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.AdministerQueueLeaderResponse;
 import io.varve.proto.v1.AlterQueueRequest;
+import io.varve.proto.v1.AlterTopicConfigsRequest;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommittedOffset;
@@ -44,6 +45,7 @@ import io.varve.proto.v1.QueuePartitionDescription;
 import io.varve.proto.v1.ResetQueueRequest;
 import io.varve.proto.v1.ResetQueueResponse;
 import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.TopicConfigChange;
 import io.varve.queue.core.Ack;
 import io.varve.queue.core.QueueCore;
 import io.varve.queue.state.QueueStates;
@@ -75,6 +77,37 @@ class QueueAdminTest {
     }
 
     // ---- create and alter
+
+    @Test
+    void shouldCreateNothingUntilTheStateTopicAcceptsTheLargestWrite() {
+        limitStateBatches("65536");
+
+        assertThat(List.of(admin.createQueue(root(), creation().build()), admin.prepareNative(root(), QUEUE)))
+                .allSatisfy(call -> assertThat(refusal(call).getMessage())
+                        .endsWith("max.message.bytes of topic __queue_state is 65536"));
+        assertThat(fixture.node.image.get().hasGroupConfig(QUEUE)).isFalse();
+
+        limitStateBatches("524288");
+        assertThat(admin.createQueue(root(), creation().build()).join().getDeadLetterTopicCreated())
+                .isTrue();
+    }
+
+    private void limitStateBatches(String bytes) {
+        var change = TopicConfigChange.newBuilder()
+                .setTopic(QueueStates.TOPIC.name())
+                .putSet("max.message.bytes", bytes);
+        var request = AlterTopicConfigsRequest.newBuilder().addChanges(change).build();
+        assertThat(fixture.cluster
+                        .broker
+                        .admin()
+                        .configs()
+                        .alterTopicConfigs(root(), request)
+                        .join()
+                        .getResults(0)
+                        .getError()
+                        .getMessage())
+                .isEmpty();
+    }
 
     @Test
     void shouldCreateAQueueWithTheNativeDefaultsAndADeadLetterTopicOnce() {

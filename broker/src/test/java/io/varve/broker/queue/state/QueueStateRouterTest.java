@@ -56,17 +56,21 @@ class QueueStateRouterTest implements PeerCalls {
     private final QueueCoordinator other = coordinator();
     private final LocalQueueStates remote =
             new LocalQueueStates(other, 2, image, partition -> new DiscardingLog(), Runnable::run);
-    private final QueueStateRouter router = new QueueStateRouter(
-            new LocalQueueStates(own, 1, image, partition -> new DiscardingLog(), Runnable::run),
-            this,
-            new InternalTopicCreator(
-                    QueueStates.TOPIC,
-                    FeatureRange.QUEUES,
-                    image,
-                    new Controller(command -> new CompletableFuture<>(), image, UUID::randomUUID),
-                    1,
-                    1 << 20));
+    private final QueueStateRouter router = router(1 << 20);
     private volatile boolean isFrozen;
+
+    private QueueStateRouter router(int maxBatchBytes) {
+        return new QueueStateRouter(
+                new LocalQueueStates(own, 1, image, partition -> new DiscardingLog(), Runnable::run),
+                this,
+                new InternalTopicCreator(
+                        QueueStates.TOPIC,
+                        FeatureRange.QUEUES,
+                        image,
+                        new Controller(command -> new CompletableFuture<>(), image, UUID::randomUUID),
+                        1,
+                        maxBatchBytes));
+    }
 
     private static QueueCoordinator coordinator() {
         return new QueueCoordinator(
@@ -105,6 +109,20 @@ class QueueStateRouterTest implements PeerCalls {
 
         assertThat(open(FIRST).pages()).isEqualTo(pages);
         assertThat(requests).filteredOn(ReadQueuePagesRequest.class::isInstance).hasSize(2);
+    }
+
+    @Test
+    void shouldRefuseToOpenAQueueOnANodeWhoseBatchesCannotHoldAWrite() {
+        var request = OpenQueueStateRequest.newBuilder()
+                .setKey(StateMessages.key(FIRST))
+                .build();
+
+        Error refusal = error(router(64 << 10).open(request));
+
+        assertThat(refusal.getMessage()).endsWith("up to 524288 bytes, but max.batch.bytes of node 1 is 65536");
+        assertThat(refusal.getRetriable()).isFalse();
+        assertThat(requests).isEmpty();
+        assertThat(router(512 << 10).batchLimitRefusal()).isEmpty();
     }
 
     @Test
