@@ -15,6 +15,8 @@ import io.varve.proto.v1.ListOffsetsRequest;
 import io.varve.proto.v1.ListOffsetsResponse;
 import io.varve.proto.v1.ProduceServiceGrpc;
 import io.varve.proto.v1.QueueServiceGrpc;
+import io.varve.proto.v1.RedriveRequest;
+import io.varve.proto.v1.RedriveResponse;
 import io.varve.transport.BulkMethods;
 import io.varve.transport.EventLoops;
 import io.varve.transport.ProduceBatch;
@@ -70,6 +72,7 @@ public final class FakeNode implements AutoCloseable {
     private @Nullable ClusterMetadata lagging;
     final List<StreamObserver<?>> produceStreams = new ArrayList<>();
     volatile Function<ProduceBatch, Fault> faults = b -> Fault.NONE;
+    private volatile Function<RedriveRequest, RedriveResponse> redrives = r -> RedriveResponse.getDefaultInstance();
     public volatile int watchesSeen;
     public volatile int metadataRequests;
     public volatile int producesSeen;
@@ -113,6 +116,7 @@ public final class FakeNode implements AutoCloseable {
                 .addMethod(
                         BulkMethods.work(UnpooledByteBufAllocator.DEFAULT, MAX_BATCH_BYTES),
                         ServerCalls.asyncBidiStreamingCall(answers -> new FakeWork(this, answers)))
+                .addMethod(QueueServiceGrpc.getRedriveMethod(), ServerCalls.asyncUnaryCall(this::redrive))
                 .build();
         server = new ServerFactory(loops, ServerSettings.forBatchesUpTo(MAX_BATCH_BYTES), executor)
                 .create(
@@ -205,6 +209,15 @@ public final class FakeNode implements AutoCloseable {
     /** Decides about each batch that arrives, on the event loop. */
     public void onProduce(Function<ProduceBatch, Fault> decision) {
         faults = decision;
+    }
+
+    public void onRedrive(Function<RedriveRequest, RedriveResponse> answer) {
+        redrives = answer;
+    }
+
+    private void redrive(RedriveRequest request, StreamObserver<RedriveResponse> answer) {
+        answer.onNext(redrives.apply(request));
+        answer.onCompleted();
     }
 
     /** Ends all Subscribe streams as a node does that goes away. */
