@@ -18,7 +18,8 @@ class AdminQueuesTest {
     @Test
     void shouldContinueARedriveFromEachResponseAndAddUpTheCounts() {
         try (FakeNode node = FakeNode.start();
-                VarveClient client = VarveClient.builder().bootstrap(node.address()).build()) {
+                VarveClient client =
+                        VarveClient.builder().bootstrap(node.address()).build()) {
             List<RedriveRequest> requests = new CopyOnWriteArrayList<>();
             node.onRedrive(request -> {
                 requests.add(request);
@@ -32,7 +33,10 @@ class AdminQueuesTest {
                         .build();
             });
 
-            Redrive redrive = Redrive.of("q").since(Instant.ofEpochMilli(77)).fallbackTopic("t").preview();
+            Redrive redrive = Redrive.of("q")
+                    .since(Instant.ofEpochMilli(77))
+                    .fallbackTopic("t")
+                    .preview();
             RedriveResult result = client.admin().queues().redrive(redrive).join();
 
             assertThat(result).isEqualTo(new RedriveResult(3_000, 300, 30, 3));

@@ -91,7 +91,7 @@ final class QueueDelivery<K, V> implements Delivery<K, V> {
     void settleByDefault(AckAction action, String reason, long now) {
         if (settled == null) {
             settled = new Confirmation(action);
-            worker.core.decide(new Decision(job, action, Decision.BACK_OFF, shortened(reason), settled), false, now);
+            worker.core.decide(new Decision(job, action, Decision.BACK_OFF, reason, settled), false, now);
         }
     }
 

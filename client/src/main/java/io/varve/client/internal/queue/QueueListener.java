@@ -69,7 +69,10 @@ public final class QueueListener<K, V> implements Subscription {
 
     /** What a handler thread has to report about its last record. */
     private record Result(
-            Job job, @Nullable QueueDelivery<?, ?> delivery, @Nullable Throwable failure) {}
+            Job job,
+            @Nullable QueueDelivery<?, ?> delivery,
+            @Nullable Throwable failure,
+            String reason) {}
 
     private void work() {
         for (Job job = next(null); job != null; ) {
@@ -82,9 +85,11 @@ public final class QueueListener<K, V> implements Subscription {
         try {
             delivery = new QueueDelivery<>(worker, job, GrantedBatches.decode(job, keySerde, valueSerde));
             handler.onDelivery(delivery);
-            return new Result(job, delivery, null);
+            return new Result(job, delivery, null, "");
+        } catch (GrantedBatches.UnreadableException e) {
+            return new Result(job, null, e, String.valueOf(e.getMessage()));
         } catch (Exception | Error e) {
-            return new Result(job, delivery, e);
+            return new Result(job, delivery, e, QueueDelivery.shortened(e.toString()));
         } finally {
             // An interrupt was meant for this record's handler.
             Thread.interrupted();
@@ -132,13 +137,14 @@ public final class QueueListener<K, V> implements Subscription {
             result.delivery.settleByDefault(AckAction.ACK_ACTION_ACCEPT, "", now);
         } else if (result.delivery != null) {
             worker.warn("the handler failed on " + result.delivery, failure);
-            result.delivery.settleByDefault(AckAction.ACK_ACTION_RELEASE, String.valueOf(failure), now);
+            result.delivery.settleByDefault(AckAction.ACK_ACTION_RELEASE, result.reason, now);
         } else if (failure instanceof GrantedBatches.UnreadableException) {
-            worker.reject(job, String.valueOf(failure.getMessage()), now);
+            worker.reject(job, result.reason, now);
         } else {
-            String reason = QueueDelivery.shortened(String.valueOf(failure));
             worker.core.decide(
-                    new Decision(job, AckAction.ACK_ACTION_RELEASE, Decision.BACK_OFF, reason, null), false, now);
+                    new Decision(job, AckAction.ACK_ACTION_RELEASE, Decision.BACK_OFF, result.reason, null),
+                    false,
+                    now);
         }
         if (failure instanceof Error) {
             // A missing class or a lack of memory would fail every record, and use up its deliveries.

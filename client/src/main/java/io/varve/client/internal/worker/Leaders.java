@@ -26,6 +26,9 @@ final class Leaders {
     /** A topic that was just created takes a moment to be known everywhere. */
     private static final long UNKNOWN_TOPIC_GRACE_NANOS = 2_000_000_000;
 
+    /** A stream or an attachment that has lasted this long was a success, even if it brought no record. */
+    private static final long STABLE_NANOS = 10_000_000_000L;
+
     private final String queue;
     private final WorkerPort port;
     private final Consumer<Route> locksLost;
@@ -116,7 +119,8 @@ final class Leaders {
         for (int partition = 0; partition < view.partitions().size(); partition++) {
             if (partition == topic.routes.size()) {
                 WorkPartition.Builder name = WorkPartition.newBuilder().setTopicId(id);
-                topic.routes.add(new Route(topic.name, name.setPartition(partition).build()));
+                topic.routes.add(
+                        new Route(topic.name, name.setPartition(partition).build()));
             }
             follow(topic.routes.get(partition), view.partitions().get(partition));
         }
@@ -168,7 +172,9 @@ final class Leaders {
         Link before = route.leader;
         if (before != null) {
             if (route.isAttached && before.node != node) {
-                port.send(before.stream, WorkRequest.newBuilder().setDetach(route.name).build());
+                port.send(
+                        before.stream,
+                        WorkRequest.newBuilder().setDetach(route.name).build());
             }
             lose(route, before);
             before.led--;
@@ -206,6 +212,7 @@ final class Leaders {
             return;
         }
         lose(route, link);
+        route.failures = now - route.attachAtNanos > STABLE_NANOS ? 0 : route.failures;
         route.attachAtNanos = now + PAUSES.nanos(++route.failures, now);
         refresh(route, route.attachAtNanos);
         report(error, route.failures);
@@ -213,6 +220,7 @@ final class Leaders {
 
     void ended(Link link, ErrorDetails error, long now) {
         link.reset();
+        link.failures = now - link.openAtNanos > STABLE_NANOS ? 0 : link.failures;
         link.openAtNanos = now + PAUSES.nanos(++link.failures, now);
         for (Topic topic : topics.values()) {
             for (Route route : topic.routes) {
@@ -266,7 +274,9 @@ final class Leaders {
                 if (link != null && link.stream != 0 && !route.isAttached && isDue(route.attachAtNanos, now)) {
                     route.isAttached = true;
                     link.attached++;
-                    port.send(link.stream, WorkRequest.newBuilder().setAttach(route.name).build());
+                    port.send(
+                            link.stream,
+                            WorkRequest.newBuilder().setAttach(route.name).build());
                 }
             }
         }
