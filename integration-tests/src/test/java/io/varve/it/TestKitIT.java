@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.varve.client.Consumer;
+import io.varve.client.NewQueue;
 import io.varve.client.NewTopic;
 import io.varve.client.ProducerRecord;
 import io.varve.client.RecordMetadata;
@@ -44,6 +45,8 @@ class TestKitIT {
                 .extracting(topic -> topic.name())
                 .containsExactly("orders");
         assertThat(client.admin().groups().list().join().all()).isEmpty();
+        assertThat(client.admin().queues().list().join().all()).isEmpty();
+        client.admin().queues().create(NewQueue.of("shippers", "orders").withoutDeadLetterTopic()).join();
         LENT.add(client.admin().describeCluster().join().clusterId());
         assertThat(LENT).hasSize(1);
 

@@ -4,9 +4,15 @@ package io.varve.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.varve.client.Admin;
+import io.varve.client.AdminQueues;
 import io.varve.client.GroupListing;
+import io.varve.client.Listed;
+import io.varve.client.QueueListing;
 import io.varve.client.TopicListing;
 import io.varve.client.VarveClient;
+import io.varve.client.VarveException;
+import io.varve.client.errors.GroupIdNotFoundException;
+import io.varve.client.errors.GroupNotEmptyException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -19,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  * <i>Thread-safe.</i>
  */
 public final class VarveServer implements AutoCloseable {
+    private static final Duration WORKERS_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration DELETE_PAUSE = Duration.ofMillis(50);
+
     private final PortBlock ports;
     private final Path directory;
     private final List<ServerProcess> nodes = new ArrayList<>();
@@ -180,19 +190,44 @@ public final class VarveServer implements AutoCloseable {
     }
 
     /**
-     * Starts all nodes that are not running, closes the {@link #client}, and deletes all consumer groups and topics.
-     * Users, ACLs and quotas are kept.
+     * Starts all nodes that are not running, closes the {@link #client}, and deletes all queues, consumer groups and
+     * topics. It waits up to 30 seconds for the workers of a queue to go. Users, ACLs and quotas are kept.
      */
     public synchronized void empty() {
         restart();
         closeClient();
         Admin admin = client().admin();
+        deleteQueues(admin.queues());
         for (GroupListing group : admin.groups().list().join().all()) {
             admin.groups().removeAllMembers(group.group()).join();
             admin.groups().delete(group.group()).join();
         }
         for (TopicListing topic : admin.listTopics().join()) {
             admin.deleteTopic(topic.name()).join();
+        }
+    }
+
+    /** A node takes a moment to notice a closed worker, and a session timeout to notice a dead share consumer. */
+    private static void deleteQueues(AdminQueues queues) {
+        long start = System.nanoTime();
+        while (true) {
+            Listed<QueueListing> listed = queues.list().join();
+            List<VarveException> errors = new ArrayList<>(listed.errors());
+            List<String> names = listed.found().stream().map(QueueListing::name).toList();
+            if (!names.isEmpty()) {
+                queues.delete(names).join().forEach(result -> result.error().ifPresent(errors::add));
+            }
+            errors.removeIf(error -> error instanceof GroupIdNotFoundException);
+            if (errors.isEmpty()) {
+                return;
+            }
+            for (VarveException error : errors) {
+                boolean mayPass = error.isRetriable() || error instanceof GroupNotEmptyException;
+                if (!mayPass || System.nanoTime() - start > WORKERS_TIMEOUT.toNanos()) {
+                    throw error;
+                }
+            }
+            LockSupport.parkNanos(DELETE_PAUSE.toNanos());
         }
     }
 
