@@ -227,6 +227,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         private final ShardCore<M> core;
         private CoordinatorLog log;
         private @Nullable AutoCloseable loading;
+        private int loads; // A shard can load several times in one epoch, and only the latest load's events count.
 
         Shard(int number, CoordinatorLog log) {
             this.name = topic.partitionName(number);
@@ -247,6 +248,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         }
 
         void endLoading() {
+            loads++;
             AutoCloseable open = loading;
             loading = null;
             if (open != null) {
@@ -261,14 +263,15 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         @Override
         public void load(int epoch, long endOffset) {
             endLoading();
+            int load = loads;
             if (endOffset <= log.startOffset()) {
-                loop.post(() -> core().loadEnded(epoch));
+                post(load, () -> core().loadEnded(epoch));
                 return;
             }
             loading = log.load(epoch, new CoordinatorLog.Loading() {
                 @Override
                 public void onBatches(ByteBuffer run, Runnable done) {
-                    loop.post(() -> {
+                    post(load, () -> {
                         if (core().loaded(epoch, run)) {
                             done.run();
                         } else if (core.epoch() == epoch) {
@@ -279,7 +282,18 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
 
                 @Override
                 public void onFailed(String why) {
-                    loop.post(() -> core().lost(epoch, why));
+                    post(load, () -> {
+                        endLoading();
+                        core().lost(epoch, why);
+                    });
+                }
+            });
+        }
+
+        private void post(int load, Runnable event) {
+            loop.post(() -> {
+                if (load == loads) {
+                    event.run();
                 }
             });
         }

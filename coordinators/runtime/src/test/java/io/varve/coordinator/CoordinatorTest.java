@@ -152,6 +152,24 @@ class CoordinatorTest {
     }
 
     @Test
+    void shouldIgnoreTheLateBatchesOfAFailedLoad() {
+        log.store(batch("a"));
+        log.store(batch("b"));
+        log.readable = false;
+        lead(2);
+        CoordinatorLog.Loading failed = log.readers.get(log.readers.size() - 1);
+
+        failed.onBatches(log.batches.get(1).duplicate(), () -> {});
+        loop.runUntilIdle();
+        log.readable = true;
+        coordinator.onLeading(SHARD, 2, log);
+        failed.onBatches(log.batches.get(1).duplicate(), () -> {});
+        loop.runUntilIdle();
+
+        assertThat(committed()).containsOnlyKeys("a", "b");
+    }
+
+    @Test
     void shouldFailPendingWritesAndIgnoreTheirLateResultsAfterALeaderChange() {
         var stale = put("a", "1");
         coordinator.onLeadingEnded(SHARD, 1);

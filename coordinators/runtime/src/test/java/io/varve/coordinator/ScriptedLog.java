@@ -16,6 +16,7 @@ final class ScriptedLog implements CoordinatorLog {
 
     final Deque<Pending> pending = new ArrayDeque<>();
     final List<ByteBuffer> batches = new ArrayList<>();
+    final List<Loading> readers = new ArrayList<>();
     boolean readable = true;
     int loads;
     int openLoads;
@@ -48,6 +49,7 @@ final class ScriptedLog implements CoordinatorLog {
     @Override
     public AutoCloseable load(int epoch, Loading loading) {
         loads++;
+        readers.add(loading);
         openLoads++;
         if (readable) {
             deliver(0, loading);

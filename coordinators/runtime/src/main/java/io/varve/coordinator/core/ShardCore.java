@@ -111,7 +111,7 @@ public final class ShardCore<M extends StateMachine> {
      * @return whether more batches are needed
      */
     public boolean loaded(int ofEpoch, ByteBuffer run) {
-        if (role != Role.LOADING || ofEpoch != epoch) {
+        if (!isLoading(ofEpoch)) {
             return false;
         }
         M loading = Objects.requireNonNull(machine);
@@ -148,7 +148,7 @@ public final class ShardCore<M extends StateMachine> {
 
     /** Finishes the load: the end offset is reached, or the log has no records below it. */
     public void loadEnded(int ofEpoch) {
-        if (role != Role.LOADING || ofEpoch != epoch) {
+        if (!isLoading(ofEpoch)) {
             return;
         }
         M loading = Objects.requireNonNull(machine);
@@ -216,6 +216,11 @@ public final class ShardCore<M extends StateMachine> {
             port.reload(ofEpoch);
             return Step.of(List.of(), Done.DONE);
         });
+    }
+
+    /** Between {@link #lost} and the next load there is no machine. */
+    private boolean isLoading(int ofEpoch) {
+        return role == Role.LOADING && ofEpoch == epoch && machine != null;
     }
 
     private boolean isInFlight(int ofEpoch) {
