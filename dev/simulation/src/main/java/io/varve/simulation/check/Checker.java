@@ -180,6 +180,8 @@ public final class Checker implements WorldEvents, ClientEvents {
         if (same < before.countBelow(acknowledged) && (member || replica.partition.hasLost(node))) {
             replica.partition.memberLost(node, before.baseAt(same));
             replica.leftAfterLoss = !replica.partition.isMember(node);
+        } else if (same < before.countBelow(acknowledged) && !evidence.isCurrent(node)) {
+            replica.unreportedLossOffset = before.baseAt(same);
         }
         if (durable && same < before.size()) {
             for (Invariant i : invariants) {
@@ -387,6 +389,9 @@ public final class Checker implements WorldEvents, ClientEvents {
             i.touched(replica, view);
         }
         replica.see(view);
+        if (replica.unreportedLossOffset >= 0 && evidence.isCurrent(replica.node)) {
+            replica.unreportedLossOffset = -1;
+        }
         if (replica.hasCaughtUp() && evidence.isCurrent(replica.node)) {
             replica.partition.memberCaughtUp(replica.node);
         }

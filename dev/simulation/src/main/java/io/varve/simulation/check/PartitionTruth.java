@@ -173,6 +173,14 @@ final class PartitionTruth {
                 arrivals.merge(node, 1, Integer::sum);
             }
         }
+        for (int node : now.isr()) { // A delayed proposal can add a replica before its node has reported the loss.
+            ReplicaMirror replica = replicas.get(node);
+            if (replica != null && replica.unreportedLossOffset >= 0) {
+                memberLost(node, replica.unreportedLossOffset);
+                replica.leftAfterLoss = false;
+                replica.unreportedLossOffset = -1;
+            }
+        }
         lost.keySet().retainAll(now.replicas()); // nobody leaves who is needed
         minima.put(now.partitionEpoch(), now.effectiveMinIsr());
         before = image;

@@ -47,6 +47,9 @@ final class ReplicaMirror {
     /** Whether it was in neither set since it last lost something. */
     boolean leftAfterLoss;
 
+    /** From where it has lost acknowledged records outside the ISR, until its node has registered again; otherwise -1. */
+    long unreportedLossOffset = -1;
+
     /** Whether this node deleted it, and has not been given it again. */
     boolean removed;
 
