@@ -63,7 +63,7 @@ class DeadLetterWriterTest {
         setup.tailBytes = 0; // Dead records are rarely the newest ones.
         node = new TestDataPlane(directory, setup);
         node.image.plus(new MetadataRecord.GroupConfigRecord("mailers", GroupConfig.NATIVE_DEFAULTS));
-        writer = new DeadLetterWriter(node.plane, peers, node.image);
+        writer = new DeadLetterWriter(node.plane, peers, node.image, Duration.ofMinutes(1), Duration.ofMinutes(1));
     }
 
     @AfterEach
