@@ -161,8 +161,8 @@ final class Acknowledgements {
         return ErrorReasons.error(
                 ErrorReason.ERROR_REASON_INVALID_RECORD_STATE,
                 context.name + ": the acknowledgement of " + offsets + " came too late, because " + why,
-                "acknowledge or renew within the lock duration of " + context.settings.lockMillis()
-                        + " ms, or raise share.record.lock.duration.ms",
+                "acknowledge or renew sooner, or ask for a longer lock; the queue's share.record.lock.duration.ms is "
+                        + context.settings.lockMillis(),
                 io.varve.proto.v1.Outcome.OUTCOME_NOT_APPLIED,
                 Map.of());
     }
