@@ -18,7 +18,7 @@ final class NothingSkipped extends QueueInvariant {
     /** At the end of a run. After an unclean election this is the only check, because a core notices the truncation only after it has opened. */
     void checkAll(QueueHistory history, QueueHistory.State state) {
         for (long offset = history.startOffset; offset < state.head().getEndOffset(); offset++) {
-            if (state.isDone(offset) && truth.record(history.log, offset) != null) {
+            if (state.isDone(offset) && truth.isDistinguishable(history.log, offset)) {
                 check(history, offset);
             }
         }

@@ -136,6 +136,16 @@ final class QueueTruth {
         return 0;
     }
 
+    /**
+     * Whether the offset is committed, and a core could tell its record from one that an unclean election has lost. It cannot if the new leader's log
+     * has an uncommitted tail of an older epoch there, because the head stores only the epoch of the last record read (Q18).
+     */
+    boolean isDistinguishable(LogId id, long offset) {
+        PartitionTruth partition = evidence.partition(id);
+        MirrorLog log = partition.committed;
+        return offset < log.endOffset() && !partition.wasForgiven(offset, log.epochAt(log.countBelow(offset)));
+    }
+
     /** Whether retention or a trim may have deleted the record. */
     boolean isExpired(QueueHistory history, long offset) {
         return offset < evidence.partition(history.log).decidedStart;
