@@ -31,7 +31,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a partition for one core, a few batches at a time, and counts the references to them. <i>Confined to the queue loop.</i> */
@@ -103,6 +103,10 @@ final class QueueReads {
                 new ReadRequest(
                         offset, lastReadEpoch, core.leadership().leaderEpoch(), Long.MAX_VALUE, windowBytes, isolation),
                 listener);
+    }
+
+    private static Error error(RejectReason reason, String message) {
+        return ErrorReasons.error(ErrorReason.valueOf("ERROR_REASON_" + reason.name()), message);
     }
 
     private ReadResult nothing() {
@@ -196,8 +200,7 @@ final class QueueReads {
         public void onEnd(RejectReason reason, String message) {
             PartitionStatus.Positions log = partition.status().positions();
             if (reason != RejectReason.OFFSET_OUT_OF_RANGE) {
-                Error error = ErrorReasons.error(ErrorReason.valueOf("ERROR_REASON_" + reason.name()), message);
-                core.post(open -> open.onHeadFailed(number, error));
+                core.post(open -> open.onHeadFailed(number, error(reason, message)));
             } else if (position > log.logEndOffset()) {
                 onTruncated(log.logEndOffset(), message);
             } else {
@@ -218,19 +221,25 @@ final class QueueReads {
         @Override
         public void onDelivery(Delivery delivery) {
             Copy copy = Copy.of(delivery);
-            answer(() -> result(copy));
+            answer(open -> open.onRead(result(copy)));
         }
 
         @Override
         public void onEnd(RejectReason reason, String message) {
-            answer(QueueReads.this::nothing);
+            answer(open -> {
+                if (reason == RejectReason.OFFSET_OUT_OF_RANGE) {
+                    open.onRead(nothing());
+                } else {
+                    open.onReadFailed(error(reason, message));
+                }
+            });
         }
 
-        private void answer(Supplier<ReadResult> result) {
+        private void answer(Consumer<QueueCore> event) {
             if (!isAnswered && queues.node.isAlive()) {
                 isAnswered = true;
                 reader.close();
-                core.post(open -> open.onRead(result.get()));
+                core.post(event);
             }
         }
     }
