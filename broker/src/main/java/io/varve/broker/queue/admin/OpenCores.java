@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 public interface OpenCores {
     CompletableFuture<Map<QueuePartition, QueueStatus>> statuses(Predicate<QueuePartition> selected);
 
-    /** Closes the selected cores. If one of them has workers, it closes none and fails with NON_EMPTY_GROUP (Q21). */
+    /** Closes the selected cores. If one of them has workers or locks, it closes none and fails with NON_EMPTY_GROUP (Q21). */
     CompletableFuture<Void> closeUnused(Predicate<QueuePartition> selected);
 
     /** Opens the core if necessary, and makes the records available again. The future has the offsets that the log no longer has (Q13). */

@@ -168,7 +168,7 @@ public final class LeaderCores {
         return found;
     }
 
-    /** Closes the matching cores (Q21). If one of them has a worker, it closes none and returns the error. */
+    /** Closes the matching cores (Q21). If one of them has a worker or a locked record, it closes none and returns the error. */
     public @Nullable Error closeUnused(Predicate<QueuePartition> filter) {
         List<OpenCore> found = matching(filter);
         for (OpenCore core : found) {
@@ -182,8 +182,28 @@ public final class LeaderCores {
                         Map.of());
             }
         }
+        // A worker that uses unary calls holds its locks without being attached.
+        Map<QueuePartition, QueueStatus> statuses = statuses(filter);
+        for (OpenCore core : found) {
+            QueueStatus status = statuses.get(core.partition());
+            if (status != null && status.records().acquired() > 0) {
+                return locked(core, status);
+            }
+        }
         found.forEach(core -> end(core, reopened(core, "the queue is being reset or deleted")));
         return null;
+    }
+
+    private static Error locked(OpenCore core, QueueStatus status) {
+        long seconds = (status.oldestLocks().get(0).remainingMillis() + 999) / 1000;
+        return ErrorReasons.error(
+                ErrorReason.ERROR_REASON_NON_EMPTY_GROUP,
+                core.leadership().name() + ": the number of locked records is "
+                        + status.records().acquired() + ", but it must be 0; the next lock expires in " + seconds
+                        + " s, and a lock can last up to 12 hours",
+                "stop the queue's workers, and try again when their locks are acknowledged or have expired",
+                Outcome.OUTCOME_NOT_APPLIED,
+                Map.of());
     }
 
     /** See {@link QueueCore#redrive}. It opens the core if necessary. */

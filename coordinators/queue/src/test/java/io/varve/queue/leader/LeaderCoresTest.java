@@ -169,6 +169,24 @@ class LeaderCoresTest {
     }
 
     @Test
+    void shouldCloseNoCoreForAResetUntilTheLocksOfDetachedWorkersHaveExpired() {
+        leader.settings = TestLeader.settings(1_500, false);
+        leader.append(0, 1);
+        TestClient worker = new TestClient(leader, 0).credit(1);
+        leader.run(() -> worker.session.close(Departure.KEEP_LOCKS));
+
+        assertThat(leader.cores.closeUnused(any -> true)).isNotNull().satisfies(refusal -> {
+            assertThat(refusal.getReason()).isEqualTo(ERROR_REASON_NON_EMPTY_GROUP);
+            assertThat(refusal.getMessage()).contains("locked records is 1", "expires in 2 s");
+        });
+        assertThat(log.open).hasSize(1);
+
+        pass(2);
+
+        assertThat(leader.cores.closeUnused(any -> true)).isNull();
+    }
+
+    @Test
     void shouldOpenACoreForALateAcceptAndForARedrive() {
         leader.append(0, 1);
         TestClient worker = new TestClient(leader, 0).credit(1);
