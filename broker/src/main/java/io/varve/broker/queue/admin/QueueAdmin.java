@@ -12,6 +12,7 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.group.GroupOperations;
 import io.varve.broker.queue.state.QueueStateRouter;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.machine.FeatureLevels;
@@ -35,7 +36,10 @@ import io.varve.proto.v1.RedriveResponse;
 import io.varve.proto.v1.ResetQueueRequest;
 import io.varve.proto.v1.ResetQueueResponse;
 import io.varve.proto.v1.Resource;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -96,12 +100,28 @@ public final class QueueAdmin {
             CompletableFuture<?> exists = cluster.image().hasGroupConfig(queue)
                     ? CompletableFuture.completedFuture(null)
                     : cluster.existing(caller, queue);
-            return exists.thenCompose(any -> configs.alter(
-                            caller, queue, request.getSetMap(), request.getUnsetList(), request.getValidateOnly()))
+            return exists.thenCompose(any -> alterConfigs(caller, request))
                     .thenApply(config -> AlterQueueResponse.newBuilder()
                             .addAllConfigs(QueueDescriptions.entries(config))
                             .build());
         });
+    }
+
+    /** A queue that loses its dead-letter topic must not discard records at a delivery limit that nobody has chosen. */
+    private CompletableFuture<GroupConfig> alterConfigs(Caller caller, AlterQueueRequest request) {
+        Map<String, String> set = new HashMap<>(request.getSetMap());
+        List<String> unset = new ArrayList<>(request.getUnsetList());
+        GroupConfig before = cluster.image().groupConfig(request.getQueue());
+        Map<String, String> after = new HashMap<>(before.values());
+        unset.forEach(after::remove);
+        set.forEach((name, value) -> after.put(name, GroupConfigCatalog.plain(name, value)));
+        if (before.deadLetterTopic().isPresent()
+                && GroupConfig.of(after).deadLetterTopic().isEmpty()
+                && !after.containsKey(GroupConfigCatalog.DELIVERY_COUNT_LIMIT)) {
+            set.put(GroupConfigCatalog.DELIVERY_COUNT_LIMIT, "0");
+            unset.removeIf(GroupConfigCatalog.DELIVERY_COUNT_LIMIT::equals);
+        }
+        return configs.alter(caller, request.getQueue(), set, unset, request.getValidateOnly());
     }
 
     /** Below the feature level of queues, the list is empty. */

@@ -4,9 +4,12 @@ package io.varve.broker.queue.admin;
 import io.varve.broker.admin.AdminErrors;
 import io.varve.broker.admin.GroupConfigAdmin;
 import io.varve.broker.data.ResetPositions;
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupUse;
+import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
+import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
@@ -16,6 +19,7 @@ import io.varve.proto.internal.v1.AdministerQueueLeaderResponse;
 import io.varve.proto.internal.v1.QueueStarts;
 import io.varve.proto.internal.v1.QueueStateKeys;
 import io.varve.proto.internal.v1.QueueTopics;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.OffsetReset;
 import io.varve.proto.v1.OffsetResetResult;
 import io.varve.proto.v1.QueuePartitionDescription;
@@ -28,6 +32,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
@@ -115,8 +121,31 @@ record QueueResets(QueueCluster cluster, QueueDescriptions descriptions, GroupCo
         return stateDeleted
                 .thenCompose(
                         done -> cluster.retrying(caller, () -> cluster.groups().deleteShareGroup(queue)))
-                .thenCompose(done -> configs.delete(caller, queue))
-                .thenAccept(none -> {});
+                .thenCompose(done -> deleteConfigs(caller, queue));
+    }
+
+    /** A worker that has attached since the state was deleted has created state again, which must not be left without the configs. */
+    private CompletableFuture<Void> deleteConfigs(Caller caller, String queue) {
+        GroupConfig before = cluster.image().groupConfig(queue);
+        return configs.delete(caller, queue)
+                .thenCompose(none -> cluster.stored(caller, queue))
+                .thenCompose(stored -> stored.isEmpty()
+                        ? CompletableFuture.<Void>completedFuture(null)
+                        : restore(caller, queue, before).thenRun(() -> {
+                            throw new BrokerException(
+                                    ErrorReason.ERROR_REASON_NON_EMPTY_GROUP,
+                                    "queue " + queue
+                                            + " has lost its progress but still exists, because a worker started during its deletion",
+                                    "stop the queue's workers, and try again");
+                        }));
+    }
+
+    /** Uses the cluster's permissions, because the caller may be allowed only to delete. */
+    private CompletableFuture<Void> restore(Caller caller, String queue, GroupConfig config) {
+        SortedMap<String, Optional<String>> values = new TreeMap<>();
+        config.values().forEach((name, value) -> values.put(name, Optional.of(value)));
+        var command = new AlterGroupConfigs(queue, AlterGroupConfigs.Mode.IF_ABSENT, values);
+        return cluster.retrying(caller, () -> cluster.context().controller().alterGroupConfigs(command));
     }
 
     private static List<QueuePartition> partitions(String queue, List<TopicImage> topics) {
@@ -126,7 +155,7 @@ record QueueResets(QueueCluster cluster, QueueDescriptions descriptions, GroupCo
                 .toList();
     }
 
-    /** Fails with NON_EMPTY_GROUP if the queue has members, or one of the partitions has workers. A partition without a leader has none. */
+    /** Fails with NON_EMPTY_GROUP if the queue has members, or one of the partitions has workers or locks. A partition without a leader has none. */
     private CompletableFuture<?> closeUnused(Caller caller, String queue, List<QueuePartition> partitions) {
         return cluster.retrying(caller, () -> cluster.groups().requireNoShareMembers(queue))
                 .thenCompose(empty -> {
