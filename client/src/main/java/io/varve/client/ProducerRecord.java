@@ -66,8 +66,8 @@ public record ProducerRecord<K, V>(
      * and consumer groups see the record at once. The time is stored in the header {@code varve.deliver.at}, in place of
      * any earlier one.
      *
-     * <p>If the time is after the record's timestamp and the topic does not have {@code delayed.delivery=true}, the send
-     * fails with {@link io.varve.client.errors.InvalidRecordException}.
+     * <p>If the time is in the future and after the record's timestamp, and the topic does not have
+     * {@code delayed.delivery=true}, the send fails with {@link io.varve.client.errors.InvalidRecordException}.
      *
      * @throws IllegalArgumentException if the time is before the Unix epoch
      */

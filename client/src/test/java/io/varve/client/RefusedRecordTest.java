@@ -112,6 +112,16 @@ class RefusedRecordTest {
     }
 
     @Test
+    void shouldCopyARecordWhoseDelayIsOverToATopicWithoutDelays() {
+        node.createTopic("t", 1);
+        ProducerRecord<String, String> copy =
+                ProducerRecord.<String, String>of("t", "v").timestamp(1_000).deliverAt(Instant.ofEpochMilli(2_000));
+        try (Producer<String, String> p = producer().build()) {
+            assertThat(p.sendSync(copy).offset()).isZero();
+        }
+    }
+
+    @Test
     void shouldRefuseARecordWithoutKeyWhileItsTopicIsCompacted() {
         node.createTopic("t", 1);
         node.cluster.compact("t", true);

@@ -36,11 +36,12 @@ public final class DeliveryTime {
         return others;
     }
 
-    /** Returns whether the headers have a readable delivery time that is after the given one. */
-    public static boolean isAfter(List<RecordHeader> headers, long timeMs) {
+    /** Returns whether the headers have a readable delivery time that is after both the record's timestamp and the present. */
+    public static boolean isDelayed(List<RecordHeader> headers, long timestampMs) {
         for (int i = 0; i < headers.size(); i++) {
             RecordHeader header = headers.get(i);
-            if (header.key().equals(HEADER) && millis(header.value()) > timeMs) {
+            if (header.key().equals(HEADER)
+                    && millis(header.value()) > Math.max(timestampMs, System.currentTimeMillis())) {
                 return true;
             }
         }

@@ -123,7 +123,8 @@ final class TopicBuffers {
         if (compacted && records.items.stream().anyMatch(item -> item.key() == null)) {
             return Exceptions.of(withoutKey());
         }
-        if (!allowsDelays && records.items.stream().anyMatch(i -> DeliveryTime.isAfter(i.headers(), i.timestampMs()))) {
+        if (!allowsDelays
+                && records.items.stream().anyMatch(i -> DeliveryTime.isDelayed(i.headers(), i.timestampMs()))) {
             return Exceptions.of(DeliveryTime.notAllowed(topic));
         }
         PartitionBuffer buffer = known[numbers.first()];
@@ -241,7 +242,7 @@ final class TopicBuffers {
             return withoutKey();
         }
         // Q14: a queue would deliver the record at once.
-        return !allowsDelays && DeliveryTime.isAfter(headers, timestampMs) ? DeliveryTime.notAllowed(topic) : null;
+        return !allowsDelays && DeliveryTime.isDelayed(headers, timestampMs) ? DeliveryTime.notAllowed(topic) : null;
     }
 
     /** Sends keyless records elsewhere from now on, unless someone just did; returns where. */
