@@ -21,7 +21,7 @@ public interface QueueConsumer<K, V> extends AutoCloseable {
     /**
      * Blocks until at least one record is available, and returns at most {@code max} records. The locks of these
      * records are not renewed automatically; see {@link Delivery#renew}. A record that cannot be deserialized is
-     * rejected instead of being returned.
+     * released for a retry instead of being returned, and one in a damaged batch is rejected.
      *
      * @param wait how long to wait for the first record. Zero returns only records that have already arrived, and the
      *     consumer keeps those for one second, so a caller that asks less often than that must wait

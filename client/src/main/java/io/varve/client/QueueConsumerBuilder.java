@@ -111,7 +111,8 @@ public final class QueueConsumerBuilder<K, V> {
     /**
      * Starts a worker that passes records to the handler until it is closed. Returning from the handler accepts a
      * record, and throwing releases it. The serdes run on the handler's threads, and a record that cannot be
-     * deserialized is rejected. The worker ends only on a failure that would recur, such as a missing permission.
+     * deserialized is released too. One in a damaged batch is rejected. The worker ends only on a failure that would
+     * recur, such as a missing permission.
      *
      * <p>In {@link Subscription#stats}, {@code done} counts accepted records, {@code retries} released ones and
      * {@code deadLettered} rejected ones, each when it is confirmed. {@link Subscription#pause} and

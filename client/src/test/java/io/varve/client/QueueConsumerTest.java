@@ -101,11 +101,11 @@ class QueueConsumerTest extends GroupFixture {
     }
 
     @Test
-    void shouldDeserializeOnlyAcquiredRecordsAndRejectThoseThatFail() {
+    void shouldDeserializeOnlyAcquiredRecordsAndReleaseThoseThatFail() {
         try (Producer<String, String> lingering = client.producer(Serde.string(), Serde.string())
                 .linger(Duration.ofSeconds(5))
                 .build()) {
-            Stream.of("x", "2", "3")
+            Stream.of("1", "2", "3")
                     .forEach(v -> lingering.send(ProducerRecord.of("t", "k", v).partition(0)));
         }
         List<String> deserialized = new ArrayList<>();
@@ -118,6 +118,9 @@ class QueueConsumerTest extends GroupFixture {
             @Override
             public Integer deserialize(String topic, byte[] bytes) {
                 deserialized.add(new String(bytes, UTF_8));
+                if (deserialized.size() == 1) {
+                    throw new IllegalStateException("the registry is down");
+                }
                 return Integer.valueOf(new String(bytes, UTF_8));
             }
         };
@@ -130,14 +133,15 @@ class QueueConsumerTest extends GroupFixture {
             ConsumerRecord<String, Integer> record =
                     consumer.receive(1, LONG).get(0).record();
             assertThat(List.of(record.offset(), record.leaderEpoch(), record.key(), record.value()))
-                    .isEqualTo(List.of(1L, 1, "k", 2));
+                    .isEqualTo(List.of(0L, 1, "k", 1));
         }
 
-        assertThat(deserialized).containsExactly("x", "2");
-        assertThat(acks(AckAction.ACK_ACTION_REJECT))
+        assertThat(deserialized).containsExactly("1", "1");
+        assertThat(acks(AckAction.ACK_ACTION_REJECT)).isEmpty();
+        assertThat(acks(AckAction.ACK_ACTION_RELEASE))
                 .singleElement()
                 .satisfies(ack ->
-                        assertThat(ack.getReason()).contains("could not be deserialized", "NumberFormatException"));
+                        assertThat(ack.getReason()).contains("could not be deserialized", "the registry is down"));
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.varve.client.Serde;
 import io.varve.client.internal.Connections;
 import io.varve.client.internal.consume.RecordDecoder;
 import io.varve.client.internal.worker.Job;
+import io.varve.proto.v1.AckAction;
 import io.varve.proto.v1.GrantedRange;
 import io.varve.proto.v1.WorkGrant;
 import io.varve.record.BatchHeader;
@@ -34,12 +35,16 @@ final class GrantedBatches {
      */
     private record Parsed(List<@Nullable LogRecord> records, int[] leaderEpochs, String damage) {}
 
-    /** A record that no worker with these serdes can process. The message says why. */
+    /** A record that the application cannot be given. The message says why. */
     static final class UnreadableException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        UnreadableException(String message) {
+        /** How the record is settled. */
+        final AckAction action;
+
+        UnreadableException(AckAction action, String message) {
             super(message, null, false, false);
+            this.action = action;
         }
     }
 
@@ -54,13 +59,14 @@ final class GrantedBatches {
         Parsed all = ((GrantedBatches) job.payload()).parsed();
         LogRecord record = all.records.get(job.index());
         if (record == null) {
-            throw new UnreadableException("the record could not be read: " + all.damage);
+            throw new UnreadableException(AckAction.ACK_ACTION_REJECT, "the record could not be read: " + all.damage);
         }
         try {
             return RecordDecoder.decode(
                     job.topic(), job.partition(), record, all.leaderEpochs[job.index()], keySerde, valueSerde);
         } catch (RuntimeException e) {
-            throw new UnreadableException("the record could not be deserialized: " + e);
+            // The serde may be at fault, and then rejecting would discard every record.
+            throw new UnreadableException(AckAction.ACK_ACTION_RELEASE, "the record could not be deserialized: " + e);
         }
     }
 

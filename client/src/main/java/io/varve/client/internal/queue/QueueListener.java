@@ -87,7 +87,7 @@ public final class QueueListener<K, V> implements Subscription {
             handler.onDelivery(delivery);
             return new Result(job, delivery, null, "");
         } catch (GrantedBatches.UnreadableException e) {
-            return new Result(job, null, e, String.valueOf(e.getMessage()));
+            return new Result(job, null, e, "");
         } catch (Exception | Error e) {
             return new Result(job, delivery, e, QueueDelivery.shortened(e.toString()));
         } finally {
@@ -138,8 +138,8 @@ public final class QueueListener<K, V> implements Subscription {
         } else if (result.delivery != null) {
             worker.warn("the handler failed on " + result.delivery, failure);
             result.delivery.settleByDefault(AckAction.ACK_ACTION_RELEASE, result.reason, now);
-        } else if (failure instanceof GrantedBatches.UnreadableException) {
-            worker.reject(job, result.reason, now);
+        } else if (failure instanceof GrantedBatches.UnreadableException unreadable) {
+            worker.settleUnreadable(job, unreadable, now);
         } else {
             worker.core.decide(
                     new Decision(job, AckAction.ACK_ACTION_RELEASE, Decision.BACK_OFF, result.reason, null),

@@ -50,7 +50,7 @@ public final class QueueReceiver<K, V> implements QueueConsumer<K, V> {
                 try {
                     deliveries.add(new QueueDelivery<>(worker, job, GrantedBatches.decode(job, keySerde, valueSerde)));
                 } catch (GrantedBatches.UnreadableException e) {
-                    worker.event((core, now) -> worker.reject(job, String.valueOf(e.getMessage()), now));
+                    worker.event((core, now) -> worker.settleUnreadable(job, e, now));
                 }
             }
             jobs = deliveries.isEmpty() && worker.now() < deadline ? take(max, deadline, false) : List.of();

@@ -190,11 +190,13 @@ final class Worker implements Cluster.News {
         return confirmed[action.getNumber()];
     }
 
-    /** Rejects a record that the application cannot be given. Needs the lock. */
-    void reject(Job job, String reason, long now) {
-        warn("offset " + job.offset() + " of " + job.topic() + "-" + job.partition() + " is rejected: " + reason);
+    /** Settles a record that the application cannot be given. Needs the lock. */
+    void settleUnreadable(Job job, GrantedBatches.UnreadableException failure, long now) {
+        String reason = String.valueOf(failure.getMessage());
+        String fate = failure.action == AckAction.ACK_ACTION_REJECT ? " is rejected: " : " is released: ";
+        warn("offset " + job.offset() + " of " + job.topic() + "-" + job.partition() + fate + reason);
         String text = QueueDelivery.shortened(reason);
-        core.decide(new Decision(job, AckAction.ACK_ACTION_REJECT, Decision.BACK_OFF, text, null), false, now);
+        core.decide(new Decision(job, failure.action, Decision.BACK_OFF, text, null), false, now);
     }
 
     /** Logs a problem, as a warning unless there was one lately. Needs the lock. */
