@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <i>Thread-safe.</i>
  */
 public final class VarveServer implements AutoCloseable {
-    private static final Duration WORKERS_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration WORKERS_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration DELETE_PAUSE = Duration.ofMillis(50);
 
     private final PortBlock ports;
@@ -191,7 +191,7 @@ public final class VarveServer implements AutoCloseable {
 
     /**
      * Starts all nodes that are not running, closes the {@link #client}, and deletes all queues, consumer groups and
-     * topics. It waits up to 30 seconds for the workers of a queue to go. Users, ACLs and quotas are kept.
+     * topics. It waits up to 60 seconds for the workers of a queue to go. Users, ACLs and quotas are kept.
      */
     public synchronized void empty() {
         restart();
