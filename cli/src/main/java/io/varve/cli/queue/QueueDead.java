@@ -88,7 +88,7 @@ final class QueueDead implements Callable<Integer> {
                     all ? Map.of() : redriven(calls.client()),
                     limit,
                     output.json());
-            listed = new DeadLetterListing(console, request).run(connection, calls.client());
+            listed = list(request, calls.client());
         }
         if (listed == limit) {
             console.err().println("note: stopped after " + Units.grouped(limit) + "; raise -n to list more");
@@ -97,6 +97,21 @@ final class QueueDead implements Callable<Integer> {
                     + (since == null ? "" : " since that time"));
         }
         return ExitStatus.OK.code();
+    }
+
+    private long list(DeadLetterListing.Request request, VarveClient client) throws IOException {
+        try {
+            return new DeadLetterListing(console, request).run(connection, client);
+        } catch (CompletionException e) {
+            CommandFailure failure = Failures.of(e);
+            if (failure.status() != ExitStatus.NOT_FOUND) {
+                throw failure;
+            }
+            throw failure.withMessage("the dead-letter topic " + request.topic() + " of queue " + AclWords.shell(name)
+                            + " does not exist")
+                    .withHint("create it with varve topic create " + request.topic()
+                            + " -c errors.deadletterqueue.group.enable=true");
+        }
     }
 
     private String deadLetterTopic(QueueDescription queue) {

@@ -22,6 +22,9 @@ import java.util.function.Supplier;
  * state, so the queue is described. Confined to one thread.
  */
 final class QueueEnd implements BooleanSupplier {
+    /** For this long after a delivery, a locked record may be on its way to this very worker. */
+    private static final Duration IN_FLIGHT = Duration.ofSeconds(2);
+
     private final Console console;
     private final List<String> topics;
     private final Supplier<QueueDescription> descriptions;
@@ -46,6 +49,7 @@ final class QueueEnd implements BooleanSupplier {
     /** @throws CommandFailure if the queue has delivered nothing for the timeout, although it is not at its end */
     @Override
     public boolean getAsBoolean() {
+        long askedNanos = nanoClock.getAsLong();
         QueueDescription queue = descriptions.get();
         List<QueuePartitionDescription> partitions = queue.getPartitionsList().stream()
                 .filter(partition -> topics.contains(partition.getTopic()))
@@ -54,17 +58,23 @@ final class QueueEnd implements BooleanSupplier {
                 .map(QueuePartitionDescription::getTopic)
                 .distinct()
                 .count();
-        if (known == topics.size() && partitions.stream().allMatch(QueueEnd::hasNothingReady)) {
-            noteUnfinished(partitions);
-            return true;
-        }
         long deliveries = partitions.stream()
                 .mapToLong(partition -> partition.getTotals().getDeliveries())
                 .sum();
         if (deliveries != lastDeliveries) {
             lastDeliveries = deliveries;
             lastChangeNanos = nanoClock.getAsLong();
-        } else if (nanoClock.getAsLong() - lastChangeNanos >= timeout.toNanos()) {
+        }
+        long quietNanos = askedNanos - lastChangeNanos;
+        if (known == topics.size() && partitions.stream().allMatch(QueueEnd::hasNothingReady)) {
+            boolean isEnd = quietNanos >= IN_FLIGHT.toNanos()
+                    || partitions.stream().allMatch(partition -> partition.getRecords().getAcquired() == 0);
+            if (isEnd) {
+                noteUnfinished(partitions);
+            }
+            return isEnd;
+        }
+        if (quietNanos >= timeout.toNanos()) {
             throw queue.hasError() ? Failures.of(queue.getError()) : silence(queue.getQueue());
         }
         return false;

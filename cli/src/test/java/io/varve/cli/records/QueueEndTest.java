@@ -57,6 +57,21 @@ class QueueEndTest {
     }
 
     @Test
+    void shouldNotTakeARecordOnItsWayForOneThatAnotherWorkerHolds() {
+        QueuePartitionDescription.Builder mails =
+                queue.addPartitionsBuilder().setTopic("mails").setEndOffset(5).setHighWatermark(5);
+        mails.getRecordsBuilder().setAcquired(1);
+        assertThat(end.getAsBoolean()).isFalse();
+
+        nanos.addAndGet(Duration.ofSeconds(2).toNanos());
+        mails.getTotalsBuilder().setDeliveries(2);
+        assertThat(end.getAsBoolean()).as("after another delivery").isFalse();
+
+        nanos.addAndGet(Duration.ofSeconds(2).toNanos());
+        assertThat(end.getAsBoolean()).isTrue();
+    }
+
+    @Test
     void shouldGiveUpOnlyAfterTheTimeoutWithoutAnyDelivery() {
         QueuePartitionDescription.Builder mails =
                 queue.addPartitionsBuilder().setTopic("mails").setHighWatermark(5);

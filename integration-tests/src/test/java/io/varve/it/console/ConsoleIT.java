@@ -147,10 +147,10 @@ class ConsoleIT {
             List.of(MARKUP, "busy", "slow", "next").forEach(to -> producer.sendSync(ProducerRecord.of("mails", to)));
         }
         Duration wait = Duration.ofSeconds(90);
-        try (Browser browser = new Browser();
-                var worker =
-                        client.queueConsumer().group("mailers").topics("mails").build()) {
+        try (Browser browser = new Browser()) {
             browser.open(nodes.http(1) + "#queues").sees("mailers 4 ▲ no workers 0 dlq.mailers");
+            // It ends with the client.
+            var worker = client.queueConsumer().group("mailers").topics("mails").build();
             worker.receive(1, wait).get(0).reject("why " + MARKUP).join();
             worker.receive(1, wait).get(0).retryAfter(Duration.ofHours(1)).join();
             assertThat(worker.receive(1, wait)).hasSize(1);
