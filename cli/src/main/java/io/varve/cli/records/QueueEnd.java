@@ -68,7 +68,8 @@ final class QueueEnd implements BooleanSupplier {
         long quietNanos = askedNanos - lastChangeNanos;
         if (known == topics.size() && partitions.stream().allMatch(QueueEnd::hasNothingReady)) {
             boolean isEnd = quietNanos >= IN_FLIGHT.toNanos()
-                    || partitions.stream().allMatch(partition -> partition.getRecords().getAcquired() == 0);
+                    || partitions.stream()
+                            .allMatch(partition -> partition.getRecords().getAcquired() == 0);
             if (isEnd) {
                 noteUnfinished(partitions);
             }
