@@ -38,11 +38,19 @@ class Cluster:
         self.processes = []
 
     def start(self):
-        for arguments, directory, log in self.commands:
-            with open(log, "a", encoding="utf-8") as out:
-                self.processes.append(
-                    subprocess.Popen(arguments, cwd=directory, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
-                                     start_new_session=True))  # fmt: skip
+        for command in self.commands:
+            self.processes.append(self.launch(*command))
+
+    @staticmethod
+    def launch(arguments, directory, log):
+        with open(log, "a", encoding="utf-8") as out:
+            return subprocess.Popen(arguments, cwd=directory, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
+                                    start_new_session=True)  # fmt: skip
+
+    def restart(self, index):
+        """Starts a node that was killed."""
+        self.processes[index].wait(60)
+        self.processes[index] = self.launch(*self.commands[index])
 
     def stop(self):
         for process in self.processes:

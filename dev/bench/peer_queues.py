@@ -1,0 +1,221 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The rows of dev/bench/peer that use queues. queues/QueueLoad.java generates their load and explains the options."""
+
+import argparse
+import functools
+import glob
+import json
+import sys
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Protocol
+
+import peer_rabbit
+from peer_rabbit import Rabbit
+from peer_systems import HOME, KAFKA, KafkaClient, VarveClient, ask, run
+
+RABBIT_CLIENT = "5.38.0"
+RABBIT_PORT = 700  # above the first port of Varve's nodes
+RECORD_BYTES = 1024
+MIN_RECORDS = 60
+
+
+@dataclass(frozen=True)
+class Row:
+    title: str
+    figures: list[str]
+    workload: str
+    warmup: int
+    records: int
+    workers: int = 8
+    max_records: int = 500
+    options: dict[str, int] = field(default_factory=dict)
+    varve_only: bool = False
+    kills: bool = False
+
+
+DRAIN = ["records/s", "per_1000"]
+ROWS = {
+    "queue-drain": Row("queue: a backlog of 1 KiB, 8 workers, 500 at a time", DRAIN, "drain", 250_000, 750_000),
+    "queue-single": Row(
+        "queue: 64 workers, one record and one confirmed ack at a time",
+        DRAIN,
+        "drain",
+        warmup=30_000,
+        records=60_000,
+        workers=64,
+        max_records=1,
+        options={"confirm": 1},
+    ),
+    "queue-paced": Row(
+        "queue: 2,000 records/s, from send to handler",
+        ["p50", "p99", "per_1000"],
+        "paced",
+        warmup=20_000,
+        records=30_000,
+        options={"rate": 2000},
+    ),
+    "queue-slow": Row(
+        "queue: 100 workers, one record in 1,000 takes 10 s",
+        DRAIN,
+        "drain",
+        # The warm-up lasts until the first slow records have ended, even if they hold up nothing else.
+        warmup=100_000,
+        records=150_000,
+        workers=100,
+        max_records=1,
+        options={"slow_ms": 10_000},
+    ),
+    "queue-ordered": Row(
+        "queue: the backlog with 10,000 ordered keys",
+        DRAIN,
+        "drain",
+        warmup=250_000,
+        records=750_000,
+        options={"keys": 10_000},
+        varve_only=True,
+    ),
+    "queue-delayed": Row(
+        "queue: 500,000 delayed records, from due time to handler",
+        ["p50", "p99", "per_1000"],
+        "delayed",
+        warmup=0,
+        records=500_000,
+        options={"rate": 5000, "delay_ms": 60_000},
+        varve_only=True,
+    ),
+    # This row is the last, because it leaves nodes that have not compiled their code.
+    "queue-kill": Row(
+        "queue: 2,000 records/s, kill -9 of a node",
+        ["longest", "repeats", "lost_acks"],
+        "paced",
+        warmup=20_000,
+        records=60_000,
+        options={"rate": 2000, "confirm": 1},
+        kills=True,
+    ),
+}
+FIGURES = {
+    "per_1000": "nodes, CPU ms per 1,000 records",
+    "longest": "longest time from send to handler, ms",
+    "repeats": "repeated deliveries",
+    "lost_acks": "confirmed acks lost",
+}
+# The options that --scale reduces, with the least value of each.
+SCALED = {"slow_ms": 100, "keys": 12, "delay_ms": 10_000}
+
+System = KafkaClient | Rabbit
+
+
+class Bench(Protocol):
+    clients: list[KafkaClient]
+    directory: str
+    topics: int
+    warm: bool
+
+    def put(self, row: str, client: str, number: int, figures: dict[str, float]) -> None: ...
+    def load(self, client: System, work: Callable[[], tuple[str, float]], size: int) -> tuple[str, float]: ...
+
+
+@functools.cache
+def class_path() -> str:
+    """Fetches the clients of Kafka and RabbitMQ, and compiles the load generator."""
+    script = '. "$1/dev/kafka/common.sh"; jars "${@:2}"'
+    coordinates = [
+        "org.slf4j:slf4j-nop:2.0.17",
+        f"org.apache.kafka:kafka-clients:{KAFKA}",
+        f"com.rabbitmq:amqp-client:{RABBIT_CLIENT}",
+    ]
+    jars = run(["bash", "-c", script, "jars", HOME, f"peer/queues-{KAFKA}-{RABBIT_CLIENT}", *coordinates])[0].strip()
+    # The manifest of the CLI's jar lists all dependencies of the client.
+    path = ":".join([jars, *glob.glob(f"{HOME}/.varve/runtime/current/lib/varve-cli-*.jar"), f"{jars}/*"])
+    sources = f"{HOME}/dev/bench/queues"
+    run(["javac", "-proc:none", "-cp", path, "-d", jars, *glob.glob(f"{sources}/*.java")])
+    return path
+
+
+def load_options(row: Row, scale: float) -> dict[str, int]:
+    options = {"workers": row.workers, "max": row.max_records, **row.options}
+    options["records"] = max(MIN_RECORDS, round(row.records * scale))
+    options["warmup"] = max(MIN_RECORDS, round(row.warmup * scale)) if row.warmup else 0
+    if scale < 1:
+        options |= {name: max(least, round(options[name] * scale)) for name, least in SCALED.items() if name in options}
+    return options
+
+
+def target(system: System) -> list[str]:
+    if isinstance(system, VarveClient):
+        return ["varve", system.bootstrap]
+    return ["rabbit" if isinstance(system, Rabbit) else "kafka", system.servers]
+
+
+def measure(bench: Bench, system: System, name: str, number: int, scale: float) -> None:
+    """Runs a row once, on a new topic or on new quorum queues."""
+    row = ROWS[name]
+    options = load_options(row, scale)
+    bench.topics += 1
+    topic = f"bench-{bench.topics}"
+    if row.workload == "delayed":
+        ask("create", system.servers, topic, 6, 3, "durability=flushed", "delayed.delivery=true")
+    elif isinstance(system, KafkaClient):
+        system.create(topic, {})
+    pids = [process.pid for process in system.cluster.processes]
+    # The nodes take turns, so that three runs include the loss of the controller.
+    victim = number % len(pids)
+    if row.kills:
+        options["kill"] = pids[victim]
+    java = ["java", "-Xmx2g", "-XX:+UseParallelGC", "-Dio.netty.leakDetection.level=disabled", "-cp", class_path()]
+    # A client logs the loss of a node, and the output must be the result alone.
+    java += ["-Dslf4j.provider=org.slf4j.nop.NOPServiceProvider", "-Dslf4j.internal.verbosity=ERROR"]
+    command = [*java, "QueueLoad", row.workload, *target(system), topic, ",".join(map(str, pids))]
+    command += [f"{option}={value}" for option, value in options.items()]
+    size = RECORD_BYTES * (options["warmup"] + options["records"])
+    result = json.loads(bench.load(system, functools.partial(run, command), size)[0])
+    if row.kills:
+        bench.warm = False
+        system.cluster.restart(victim)
+        if isinstance(system, Rabbit):
+            system.await_nodes()
+        else:
+            ask("whole", system.servers, topic)
+    if result["lost_acks"] and system.name in ("varve", "shared"):  # Q5
+        raise SystemExit(f"{system.name}: {result['lost_acks']:.0f} records were delivered after a confirmed ack")
+    if isinstance(system, Rabbit):
+        del result["lost_acks"]  # RabbitMQ confirms no acknowledgement.
+    else:
+        system.delete(topic)
+    shown = [figure for figure in dict.fromkeys([*row.figures, "repeats"]) if figure in result]
+    bench.put(name, system.name, number, {figure: result[figure] for figure in shown})
+
+
+def find_rabbit(bench: Bench, names: list[str], asked: argparse.Namespace) -> Rabbit | None:
+    if "rabbit" not in asked.clients.split(",") or all(ROWS[name].varve_only for name in names):
+        return None
+    if missing := peer_rabbit.missing_programs(asked.rabbit):
+        place = f"in {asked.rabbit} or on the PATH" if asked.rabbit else "on the PATH"
+        print(
+            f"RabbitMQ is left out, because there is no {', '.join(missing)} {place}; "
+            "name its installation with --rabbit DIRECTORY",
+            file=sys.stderr,
+        )
+        return None
+    return Rabbit(asked.rabbit, bench.directory, asked.port + RABBIT_PORT)
+
+
+def rows(bench: Bench, names: list[str], asked: argparse.Namespace) -> None:
+    """Runs the rows, with RabbitMQ's nodes up for just that long. Runs with a number below 1 are not counted."""
+    class_path()
+    rabbit = find_rabbit(bench, names, asked)
+    systems: list[System] = [*bench.clients]
+    try:
+        if rabbit:
+            rabbit.start()
+            systems.append(rabbit)
+        for name in names:
+            for number in range(1 - asked.warmups, asked.runs + 1):
+                for system in systems:
+                    if system.name == "varve" or not ROWS[name].varve_only:
+                        measure(bench, system, name, number, asked.scale)
+    finally:
+        if rabbit:
+            rabbit.stop()

@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Three nodes of RabbitMQ for the queue rows of dev/bench/peer. They and their own epmd listen on loopback only."""
+
+import os
+import secrets
+import shutil
+import socket
+import time
+from pathlib import Path
+
+from peer_systems import Cluster, run
+
+NODES = (1, 2, 3)
+START_SECONDS = 180
+PROGRAMS = ("rabbitmq-server", "rabbitmqctl", "erl", "epmd")
+
+
+def search_path(directory: str | None) -> str:
+    """An installation's own programs come before those on the PATH."""
+    own = [os.path.abspath(f"{directory}/{part}") for part in ("bin", "sbin", ".")] if directory else []
+    return os.pathsep.join([*own, os.environ["PATH"]])
+
+
+def missing_programs(directory: str | None) -> list[str]:
+    return [program for program in PROGRAMS if not shutil.which(program, path=search_path(directory))]
+
+
+def await_port(cluster: Cluster, index: int, port: int) -> None:
+    deadline = time.monotonic() + START_SECONDS
+    while cluster.processes[index].poll() is None and time.monotonic() < deadline:
+        try:
+            socket.create_connection(("127.0.0.1", port)).close()
+            return
+        except ConnectionRefusedError:
+            time.sleep(0.2)
+    output = Path(cluster.commands[index][2]).read_text(encoding="utf-8")[-4000:]
+    raise SystemExit(f"rabbit: port {port} was not opened; the process printed:\n{output}")
+
+
+class Rabbit:
+    """Uses `port` for epmd, the next three for AMQP, and three from `port` + 11 for Erlang's distribution."""
+
+    name = "rabbit"
+
+    def __init__(self, installation: str | None, directory: str, port: int) -> None:
+        self.port = port
+        self.servers = ",".join(f"127.0.0.1:{port + node}" for node in NODES)
+        self.home = Path(directory, "rabbit")
+        self.home.mkdir()
+        cookie = self.home / ".erlang.cookie"
+        cookie.touch(0o600)
+        cookie.write_text(secrets.token_hex(16), encoding="ascii")
+        # The environment is cleared, so that no setting of another installation applies.
+        self.env = [
+            "env",
+            "-i",
+            f"PATH={search_path(installation)}",
+            f"HOME={self.home}",
+            "LANG=C.UTF-8",
+            f"ERL_EPMD_PORT={port}",
+            "ERL_EPMD_ADDRESS=127.0.0.1",
+            # This also reaches rabbitmqctl, and the short-lived Erlang nodes that a server starts.
+            "ERL_AFLAGS=-kernel inet_dist_use_interface {127,0,0,1}",
+            f"ERL_CRASH_DUMP={self.home}/erl_crash.dump",
+            f"RABBITMQ_CONF_ENV_FILE={self.home}/absent",
+        ]
+        self.epmd = Cluster([([*self.env, "epmd"], self.home, self.home / "epmd.log")])
+        self.cluster = Cluster([self.configure(node) for node in NODES])
+
+    def configure(self, node: int) -> tuple[list[str], Path, Path]:
+        """Writes a node's settings, and returns its command."""
+        home = self.home / f"node-{node}"
+        home.mkdir()
+        settings = [
+            f"listeners.tcp.1 = 127.0.0.1:{self.port + node}",
+            "distribution.listener.interface = 127.0.0.1",
+            "cluster_formation.peer_discovery_backend = classic_config",
+            *(f"cluster_formation.classic_config.nodes.{peer} = bench-{peer}@localhost" for peer in NODES),
+        ]
+        (home / "rabbitmq.conf").write_text("\n".join(settings) + "\n", encoding="utf-8")
+        (home / "enabled_plugins").write_text("[].\n", encoding="utf-8")
+        variables = [
+            f"RABBITMQ_NODENAME=bench-{node}@localhost",
+            f"RABBITMQ_DIST_PORT={self.port + 10 + node}",
+            f"RABBITMQ_CONFIG_FILE={home}/rabbitmq.conf",
+            f"RABBITMQ_ADVANCED_CONFIG_FILE={home}/advanced.config",
+            f"RABBITMQ_ENABLED_PLUGINS_FILE={home}/enabled_plugins",
+            f"RABBITMQ_MNESIA_BASE={home}/data",
+            f"RABBITMQ_LOG_BASE={home}",
+            "RABBITMQ_LOGS=-",
+            # The script then replaces itself with the Erlang VM, which is the process to measure and to kill.
+            "RABBITMQ_ALLOW_INPUT=1",
+        ]
+        return [*self.env, *variables, "rabbitmq-server", "-noinput"], home, home / "log"
+
+    def start(self) -> None:
+        for port in (self.port, *(self.port + node for node in NODES)):
+            try:
+                socket.create_server(("127.0.0.1", port)).close()
+            except OSError as error:
+                raise SystemExit(f"rabbit: port {port} is in use; choose others with --port") from error
+        self.epmd.start()
+        await_port(self.epmd, 0, self.port)
+        self.cluster.start()
+        self.await_nodes()
+
+    def await_nodes(self) -> None:
+        for index, node in enumerate(NODES):
+            await_port(self.cluster, index, self.port + node)
+            program = Path(f"/proc/{self.cluster.processes[index].pid}/comm").read_text(encoding="utf-8").strip()
+            if not program.startswith("beam"):
+                raise SystemExit(f"rabbit: rabbitmq-server runs as {program}; name the directory of the real script")
+        run([*self.env, "rabbitmqctl", "--node", "bench-1@localhost", "await_online_nodes", str(len(NODES))])
+
+    def stop(self) -> None:
+        self.cluster.stop()
+        self.epmd.stop()  # A running node would start another epmd.
+        shutil.rmtree(self.home)
