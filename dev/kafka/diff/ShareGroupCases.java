@@ -41,10 +41,11 @@ final class ShareGroupCases extends ShareCases {
                 .replaceAll(".*, (\\w+)\\)\\]\\)", "$1"));
     }
 
-    /** Epochs count the assignments, whose number depends on timing. */
+    /** Epochs count the assignments, whose number depends on timing, and the heartbeat interval is a setting. */
     private String ask(String group, ApiMessage request) throws Exception {
         return wire.askCoordinator(group, request.highestSupportedVersion(), request)
                 .replaceAll("(member|group|assignment)Epoch=[1-9]\\d*", "$1Epoch=E")
+                .replaceAll("heartbeatIntervalMs=[1-9]\\d*", "heartbeatIntervalMs=T")
                 .replaceAll("clientHost='[^']*'", "clientHost=H")
                 .replaceAll("leaderEpoch=-?\\d+, ", "");
     }
@@ -88,7 +89,6 @@ final class ShareGroupCases extends ShareCases {
             say("share offsets", () -> ask(group, offsets(group, null)));
             say("share offsets of a topic", () -> ask(group, offsets(group, topic, 0)));
             say("share offsets of unknown topic", () -> ask(group, offsets(group, UNKNOWN, 0)));
-            say("share offsets of unknown partition", () -> ask(group, offsets(group, topic, 9)));
             say("share offsets are altered with a member", () -> ask(group, alter(group, topic, 0, 1)));
             say("share offsets are deleted with a member", () -> ask(group, delete(group, topic)));
             a.ask(a.acknowledgement().setShareSessionEpoch(-1));

@@ -45,6 +45,7 @@ class EveryKafkaKeyIT {
     private static final Set<ApiKeys> KNOWN =
             Set.of(ApiKeys.DESCRIBE_CLUSTER, ApiKeys.LIST_GROUPS, ApiKeys.LIST_TRANSACTIONS);
 
+    /** ShareFetch and ShareAcknowledge reach a topic only within a session, so ShareFetchTest checks that permission. */
     private static final String RIGHTS = """
             WRITE TOPIC: PRODUCE INIT_PRODUCER_ID
             READ TOPIC: FETCH DESCRIBE_PRODUCERS
@@ -68,6 +69,11 @@ class EveryKafkaKeyIT {
             WRITE TRANSACTIONAL_ID, READ GROUP: ADD_OFFSETS_TO_TXN
             WRITE TRANSACTIONAL_ID, READ GROUP, READ TOPIC: TXN_OFFSET_COMMIT
             DESCRIBE TRANSACTIONAL_ID: DESCRIBE_TRANSACTIONS
+            READ GROUP: SHARE_FETCH SHARE_ACKNOWLEDGE
+            READ GROUP, READ TOPIC: SHARE_GROUP_HEARTBEAT ALTER_SHARE_GROUP_OFFSETS
+            DESCRIBE GROUP: SHARE_GROUP_DESCRIBE
+            DESCRIBE GROUP, DESCRIBE TOPIC: DESCRIBE_SHARE_GROUP_OFFSETS
+            DELETE GROUP, READ TOPIC: DELETE_SHARE_GROUP_OFFSETS
             DELETE TOPIC: DELETE_RECORDS DELETE_TOPICS
             """;
 

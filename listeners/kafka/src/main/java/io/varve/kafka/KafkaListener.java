@@ -77,9 +77,11 @@ public final class KafkaListener implements ClientListener {
     private static final Duration FRAME_TIMEOUT = Duration.ofSeconds(60);
 
     private final FrameServer server;
+    private final ShareSessions sessions;
 
-    private KafkaListener(FrameServer server) {
+    private KafkaListener(FrameServer server, ShareSessions sessions) {
         this.server = server;
+        this.sessions = sessions;
     }
 
     /**
@@ -95,23 +97,25 @@ public final class KafkaListener implements ClientListener {
             Broker broker,
             CallObserver traffic)
             throws IOException {
-        Apis apis = apis(broker, policy.name());
+        ShareSessions sessions = new ShareSessions(broker.queues());
+        Apis apis = apis(broker, policy.name(), sessions);
         int frameBytesMax = (int)
                 Math.min(Integer.MAX_VALUE, Math.max(FRAME_BYTES_MIN, (long) maxBatchBytes * BATCHES_PER_REQUEST));
-        return new KafkaListener(FrameServer.start(
+        FrameServer server = FrameServer.start(
                 loops,
                 socket,
                 new FrameLimits(frameBytesMax, Math.max(PARTIAL_BYTES_MAX, frameBytesMax), FRAME_TIMEOUT),
                 connection -> new KafkaConnection(
-                        connection, apis, policy, broker.authentication(), broker.data(), traffic)));
+                        connection, apis, policy, broker.authentication(), broker.data(), traffic));
+        return new KafkaListener(server, sessions);
     }
 
     /** Every key that works in all of its versions; `docs/kafka.md` tells people. */
-    private static Apis apis(Broker broker, String listener) {
+    private static Apis apis(Broker broker, String listener, ShareSessions sessions) {
         Apis apis = new Apis();
         groups(apis, broker);
         transactions(apis, broker);
-        shareGroups(apis, broker, listener);
+        shareGroups(apis, broker, listener, sessions);
         administration(apis, broker);
         KafkaConnection.serveLogin(apis);
         return apis.serve(
@@ -168,8 +172,7 @@ public final class KafkaListener implements ClientListener {
                 .serve(ApiKeys.WRITE_TXN_MARKERS, 1, 2, new WriteTxnMarkers(transactions));
     }
 
-    private static void shareGroups(Apis apis, Broker broker, String listener) {
-        ShareSessions sessions = new ShareSessions(broker.queues());
+    private static void shareGroups(Apis apis, Broker broker, String listener, ShareSessions sessions) {
         LeaderHints hints = new LeaderHints(broker.image(), listener);
         apis.serve(ApiKeys.SHARE_GROUP_HEARTBEAT, 1, 1, new ShareGroupHeartbeat(broker))
                 .serve(ApiKeys.SHARE_GROUP_DESCRIBE, 1, 1, new ShareGroupDescribe(broker))
@@ -211,6 +214,7 @@ public final class KafkaListener implements ClientListener {
 
     @Override
     public void close() {
+        sessions.stop();
         server.close();
     }
 }

@@ -28,6 +28,8 @@ record PartitionResult(Errors error, @Nullable String message) {
             case ERROR_REASON_FENCED_LEADER_EPOCH, ERROR_REASON_FENCED_STATE_EPOCH ->
                 of(Errors.NOT_LEADER_OR_FOLLOWER, why);
             case ERROR_REASON_THROTTLING_QUOTA_EXCEEDED -> of(Errors.REQUEST_TIMED_OUT, why);
+            // The batches are well-formed, so the group forbids renewals. Kafka reports that like a lost lock.
+            case ERROR_REASON_INVALID_REQUEST -> of(Errors.INVALID_RECORD_STATE, why);
             default -> of(Codes.read(why), why);
         };
     }

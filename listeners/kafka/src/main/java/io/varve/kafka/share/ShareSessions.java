@@ -31,21 +31,28 @@ public final class ShareSessions {
     record Key(String group, String member) {}
 
     /** The sessions of one connection. <i>Confined to its event loop.</i> */
-    private static final class Owned implements KafkaConnection.State {
+    private final class Owned implements KafkaConnection.State {
         final Map<Key, ShareSession> sessions = new HashMap<>();
 
         @Override
         public void close() {
-            List.copyOf(sessions.values()).forEach(session -> session.close(Departure.LOST)); // Q7
+            Departure departure = isStopping ? Departure.RETURNED : Departure.LOST; // Q7, Q8
+            List.copyOf(sessions.values()).forEach(session -> session.close(departure));
         }
     }
 
     private final QueueOperations queues;
     private final Semaphore partitions = new Semaphore(PARTITIONS_MAX);
     private final Map<Key, ShareSession> all = new HashMap<>(); // guarded by itself
+    private volatile boolean isStopping;
 
     public ShareSessions(QueueOperations queues) {
         this.queues = queues;
+    }
+
+    /** From now on the node closes the connections, so their records count no failure. */
+    public void stop() {
+        isStopping = true;
     }
 
     /** Checks the ids of a request and the client's permission for the group. */
@@ -134,7 +141,7 @@ public final class ShareSessions {
         }
     }
 
-    private static Map<Key, ShareSession> owned(KafkaConnection connection) {
+    private Map<Key, ShareSession> owned(KafkaConnection connection) {
         return connection.state(Owned.class, Owned::new).sessions;
     }
 }

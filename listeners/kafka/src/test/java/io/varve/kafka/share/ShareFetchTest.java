@@ -155,7 +155,7 @@ class ShareFetchTest {
         assertThat(ranges(response)).isEmpty();
         configure(GroupConfigCatalog.RENEW_ENABLE, "false");
         assertThat(first.error(first.acknowledgement(0, 4, RENEW).setIsRenewAck(true)))
-                .isEqualTo(Errors.INVALID_REQUEST);
+                .isEqualTo(Errors.INVALID_RECORD_STATE);
         assertThat(first.acknowledge(0, 4, ACCEPT)).isEqualTo(Errors.NONE);
     }
 
