@@ -36,9 +36,14 @@ final class ShareGroupCases extends ShareCases {
                 "share.odd=1")) {
             say("share config " + config, () -> configure(RUN + "share-configs", config));
         }
-        say("coordinator of a share partition", () -> wire.ask(
-                        6, new FindCoordinatorRequestData().setKeyType((byte) 2).setCoordinatorKeys(List.of("g:" + NO_ID + ":0")))
-                .replaceAll(".*, (\\w+)\\)\\]\\)", "$1"));
+        say(
+                "coordinator of a share partition",
+                () -> wire.ask(
+                                6,
+                                new FindCoordinatorRequestData()
+                                        .setKeyType((byte) 2)
+                                        .setCoordinatorKeys(List.of("g:" + NO_ID + ":0")))
+                        .replaceAll(".*, (\\w+)\\)\\]\\)", "$1"));
     }
 
     /** Epochs count the assignments, whose number depends on timing, and the heartbeat interval is a setting. */
@@ -54,13 +59,22 @@ final class ShareGroupCases extends ShareCases {
         say("share describe of unknown group", () -> ask(UNKNOWN, describe(UNKNOWN)));
         try (ShareMember a = member("members")) {
             String group = a.group;
-            ShareGroupHeartbeatRequestData joining = a.heartbeat().setMemberId("other").setMemberEpoch(0);
+            ShareGroupHeartbeatRequestData joining =
+                    a.heartbeat().setMemberId("other").setMemberEpoch(0);
             say("share heartbeat", () -> ask(group, a.heartbeat()));
             say("share heartbeat of ''", () -> ask("", a.heartbeat().setGroupId("")));
-            say("share heartbeat of unknown group", () -> ask(UNKNOWN, a.heartbeat().setGroupId(UNKNOWN)));
-            say("share heartbeat without member id", () -> ask(group, a.heartbeat().setMemberId("")));
-            say("share heartbeat of unknown member", () -> ask(group, a.heartbeat().setMemberId("other")));
-            say("share heartbeat with a later epoch", () -> ask(group, a.heartbeat().setMemberEpoch(99)));
+            say(
+                    "share heartbeat of unknown group",
+                    () -> ask(UNKNOWN, a.heartbeat().setGroupId(UNKNOWN)));
+            say(
+                    "share heartbeat without member id",
+                    () -> ask(group, a.heartbeat().setMemberId("")));
+            say(
+                    "share heartbeat of unknown member",
+                    () -> ask(group, a.heartbeat().setMemberId("other")));
+            say(
+                    "share heartbeat with a later epoch",
+                    () -> ask(group, a.heartbeat().setMemberEpoch(99)));
             say("share heartbeat with epoch -2", () -> ask(group, a.heartbeat().setMemberEpoch(-2)));
             say("share heartbeat with rack ''", () -> ask(group, a.heartbeat().setRackId("")));
             say("share heartbeat joins without topics", () -> ask(group, joining));
@@ -129,16 +143,22 @@ final class ShareGroupCases extends ShareCases {
         return new DescribeShareGroupOffsetsRequestData()
                 .setGroups(List.of(new DescribeShareGroupOffsetsRequestGroup()
                         .setGroupId(group)
-                        .setTopics(topic == null
-                                ? null
-                                : List.of(new DescribeShareGroupOffsetsRequestTopic().setTopicName(topic).setPartitions(List.of(partitions))))));
+                        .setTopics(
+                                topic == null
+                                        ? null
+                                        : List.of(new DescribeShareGroupOffsetsRequestTopic()
+                                                .setTopicName(topic)
+                                                .setPartitions(List.of(partitions))))));
     }
 
     private static ApiMessage alter(String group, String topic, int partition, long offset) {
         AlterShareGroupOffsetsRequestData request = new AlterShareGroupOffsetsRequestData().setGroupId(group);
-        request.topics().add(new AlterShareGroupOffsetsRequestTopic()
-                .setTopicName(topic)
-                .setPartitions(List.of(new AlterShareGroupOffsetsRequestPartition().setPartitionIndex(partition).setStartOffset(offset))));
+        request.topics()
+                .add(new AlterShareGroupOffsetsRequestTopic()
+                        .setTopicName(topic)
+                        .setPartitions(List.of(new AlterShareGroupOffsetsRequestPartition()
+                                .setPartitionIndex(partition)
+                                .setStartOffset(offset))));
         return request;
     }
 

@@ -120,7 +120,8 @@ class KafkaShareConsumerIT {
         try (var consumer = consumer(GROUP, ORDERS.topic())) {
             while (deliveries.size() < 7) {
                 for (ConsumerRecord<String, String> record : consumer.poll(POLL)) {
-                    String delivery = record.value() + "#" + record.deliveryCount().orElseThrow();
+                    String delivery =
+                            record.value() + "#" + record.deliveryCount().orElseThrow();
                     consumer.acknowledge(record, type(record.value(), deliveries.contains(delivery)));
                     deliveries.add(delivery);
                 }
@@ -139,7 +140,8 @@ class KafkaShareConsumerIT {
         reset(root, 3);
         assertOffset(root, 3, 1);
         try (var consumer = consumer(GROUP, ORDERS.topic())) {
-            var again = await().atMost(TIMEOUT).pollInSameThread().until(() -> consumer.poll(POLL), all -> !all.isEmpty());
+            var again =
+                    await().atMost(TIMEOUT).pollInSameThread().until(() -> consumer.poll(POLL), all -> !all.isEmpty());
             assertThat(again)
                     .map(record -> record.value() + "#" + record.deliveryCount().orElseThrow())
                     .containsExactly("renew#1");
@@ -154,6 +156,7 @@ class KafkaShareConsumerIT {
     private void assertDenied(String group, String topic, Class<? extends Exception> denial) {
         try (var consumer = consumer(group, topic)) {
             assertThatThrownBy(() -> consumer.poll(TIMEOUT)).isInstanceOf(denial);
+            consumer.close(POLL); // It would repeat its refused heartbeat for the default 30 s.
         }
     }
 

@@ -105,8 +105,8 @@ public final class KafkaListener implements ClientListener {
                 loops,
                 socket,
                 new FrameLimits(frameBytesMax, Math.max(PARTIAL_BYTES_MAX, frameBytesMax), FRAME_TIMEOUT),
-                connection -> new KafkaConnection(
-                        connection, apis, policy, broker.authentication(), broker.data(), traffic));
+                connection ->
+                        new KafkaConnection(connection, apis, policy, broker.authentication(), broker.data(), traffic));
         return new KafkaListener(server, sessions);
     }
 
