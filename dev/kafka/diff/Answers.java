@@ -7,7 +7,8 @@ public final class Answers {
 
     public static void main(String[] args) throws Exception {
         try (Wire wire = new Wire(args[0])) {
-            // Kafka creates the topic of its transaction coordinators at the first request for one, and fails that request.
+            // Kafka creates the topic of its transaction coordinators at the first request for one, and fails that
+            // request.
             new TransactionalProducer(wire, "key", false).describe();
             for (Cases cases : List.of(
                     new ProduceCases(wire),

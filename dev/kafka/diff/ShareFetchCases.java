@@ -22,7 +22,12 @@ final class ShareFetchCases extends ShareCases {
     }
 
     private static ShareFetchRequestData renewing(ShareFetchRequestData request) {
-        return request.setIsRenewAck(true).setMaxWaitMs(0).setMinBytes(0).setMaxBytes(0).setMaxRecords(0).setBatchSize(0);
+        return request.setIsRenewAck(true)
+                .setMaxWaitMs(0)
+                .setMinBytes(0)
+                .setMaxBytes(0)
+                .setMaxRecords(0)
+                .setBatchSize(0);
     }
 
     @Override
@@ -40,29 +45,42 @@ final class ShareFetchCases extends ShareCases {
         try (ShareMember a = member("sessions")) {
             say("share fetch without session", () -> a.ask(a.fetch().setShareSessionEpoch(1)));
             say("share fetch closes no session", () -> a.ask(a.unchanged().setShareSessionEpoch(-1)));
-            say("share acknowledge without session", () -> a.ask(a.acknowledgement().setShareSessionEpoch(1)));
-            say("share acknowledge closes no session", () -> a.ask(a.acknowledgement().setShareSessionEpoch(-1)));
+            say(
+                    "share acknowledge without session",
+                    () -> a.ask(a.acknowledgement().setShareSessionEpoch(1)));
+            say(
+                    "share acknowledge closes no session",
+                    () -> a.ask(a.acknowledgement().setShareSessionEpoch(-1)));
             say("share acknowledge opens session", () -> a.acknowledge(of(0, 0, ACCEPT)));
             say("share fetch opens with acknowledgements", () -> a.ask(a.fetch(of(0, 0, ACCEPT))));
             say("share fetch without group", () -> a.ask(a.fetch().setGroupId(null)));
-            say("share acknowledge without group", () -> a.ask(a.acknowledgement().setGroupId(null)));
+            say(
+                    "share acknowledge without group",
+                    () -> a.ask(a.acknowledgement().setGroupId(null)));
             for (String id : new String[] {null, "", "m".repeat(37)}) {
                 String of = id == null ? "null" : id.length() + " characters";
                 say("share fetch with member id of " + of, () -> a.ask(a.fetch().setMemberId(id)));
-                say("share acknowledge with member id of " + of, () -> a.ask(a.acknowledgement().setMemberId(id)));
+                say(
+                        "share acknowledge with member id of " + of,
+                        () -> a.ask(a.acknowledgement().setMemberId(id)));
             }
             say("share fetch opens without partitions", () -> a.ask(a.unchanged()));
             say("share fetch adds a partition", a::take);
             say("share fetch skips an epoch", () -> a.ask(a.fetch().setShareSessionEpoch(a.sessionEpoch + 1)));
             say("share fetch repeats an epoch", () -> a.ask(a.fetch().setShareSessionEpoch(a.sessionEpoch - 1)));
             say("share fetch with epoch -2", () -> a.ask(a.fetch().setShareSessionEpoch(-2)));
-            say("share acknowledge skips an epoch", () -> a.ask(a.acknowledgement().setShareSessionEpoch(a.sessionEpoch + 1)));
+            say(
+                    "share acknowledge skips an epoch",
+                    () -> a.ask(a.acknowledgement().setShareSessionEpoch(a.sessionEpoch + 1)));
             say("share fetch after wrong epochs", () -> a.ask(a.fetch()));
             produce(a.topic, batch("6"));
             say("share fetch names no partition", () -> a.take(a.unchanged()));
             produce(a.topic, batch("7"));
-            say("share fetch forgets a partition", () -> a.ask(a.unchanged()
-                    .setForgottenTopicsData(List.of(new ForgottenTopic().setTopicId(a.topicId).setPartitions(List.of(0))))));
+            say(
+                    "share fetch forgets a partition",
+                    () -> a.ask(a.unchanged()
+                            .setForgottenTopicsData(List.of(
+                                    new ForgottenTopic().setTopicId(a.topicId).setPartitions(List.of(0))))));
             say("share acknowledge of a forgotten partition", () -> a.acknowledge(of(0, 2, ACCEPT)));
             say("share fetch adds it again", a::take);
             a.sessionEpoch = 0;
@@ -77,7 +95,9 @@ final class ShareFetchCases extends ShareCases {
             a.sessionEpoch = 0;
             say("share fetch of unknown partition", () -> a.ask(a.fetch(a.topicId, 9)));
             say("share acknowledge of unknown topic", () -> a.ask(a.acknowledgement(NO_ID, 0, of(0, 0, ACCEPT))));
-            say("share acknowledge of unknown partition", () -> a.ask(a.acknowledgement(a.topicId, 9, of(0, 0, ACCEPT))));
+            say(
+                    "share acknowledge of unknown partition",
+                    () -> a.ask(a.acknowledgement(a.topicId, 9, of(0, 0, ACCEPT))));
             say("share fetch acknowledges unknown partition", () -> a.ask(a.fetch(a.topicId, 9, of(0, 0, ACCEPT))));
         }
     }
@@ -95,7 +115,9 @@ final class ShareFetchCases extends ShareCases {
             say("share acknowledge below offset -1", () -> a.acknowledge(of(-5, 2, ACCEPT)));
             say("share acknowledge renews without flag", () -> a.acknowledge(of(0, 2, RENEW)));
             say("share fetch acknowledges backwards", () -> a.ask(a.fetch(of(2, 1, ACCEPT))));
-            say("share fetch renews and asks for records", () -> a.ask(a.fetch(of(0, 2, RENEW)).setIsRenewAck(true)));
+            say(
+                    "share fetch renews and asks for records",
+                    () -> a.ask(a.fetch(of(0, 2, RENEW)).setIsRenewAck(true)));
             a.sessionEpoch = 0;
             a.version = 1;
             a.ask(a.fetch());
@@ -118,9 +140,13 @@ final class ShareFetchCases extends ShareCases {
             say("share fetch gets released records", b::take);
             say("share acknowledge after a refusal of all", () -> a.acknowledge(of(5, 5, ACCEPT)));
             produce(a.topic, batch("6", "7"));
-            say("share fetch acknowledges and acquires", () -> b.ask(b.fetch(of(0, 0, ACCEPT), of(4, 4, ACCEPT)).setMaxWaitMs(3000)));
+            say(
+                    "share fetch acknowledges and acquires",
+                    () -> b.ask(b.fetch(of(0, 0, ACCEPT), of(4, 4, ACCEPT)).setMaxWaitMs(3000)));
             say("share fetch acknowledges a lost lock", () -> a.ask(a.fetch(of(6, 7, ACCEPT))));
-            say("share acknowledge renews", () -> b.ask(b.acknowledgement(of(6, 7, RENEW)).setIsRenewAck(true)));
+            say(
+                    "share acknowledge renews",
+                    () -> b.ask(b.acknowledgement(of(6, 7, RENEW)).setIsRenewAck(true)));
             produce(a.topic, batch("8"));
             say("share fetch renews", () -> b.ask(renewing(b.fetch(of(6, 7, RENEW, ACCEPT)))));
             say("share fetch renews a lost lock", () -> a.ask(renewing(a.fetch(of(6, 6, RENEW)))));
@@ -129,12 +155,20 @@ final class ShareFetchCases extends ShareCases {
 
     private void limits() throws Exception {
         try (ShareMember a = member("limits")) {
-            say("share fetch of 0 records", () -> a.ask(a.fetch().setMaxRecords(0).setBatchSize(0).setMaxWaitMs(0)));
-            say("share fetch of exactly 2 records", () -> a.take(a.fetch().setMaxRecords(2).setShareAcquireMode(RECORD_LIMIT)));
-            say("share fetch of exactly 2 more", () -> a.take(a.fetch().setMaxRecords(2).setShareAcquireMode(RECORD_LIMIT)));
+            say(
+                    "share fetch of 0 records",
+                    () -> a.ask(a.fetch().setMaxRecords(0).setBatchSize(0).setMaxWaitMs(0)));
+            say(
+                    "share fetch of exactly 2 records",
+                    () -> a.take(a.fetch().setMaxRecords(2).setShareAcquireMode(RECORD_LIMIT)));
+            say(
+                    "share fetch of exactly 2 more",
+                    () -> a.take(a.fetch().setMaxRecords(2).setShareAcquireMode(RECORD_LIMIT)));
         }
         try (ShareMember a = member("batches")) {
-            say("share fetch finishes a batch", () -> a.take(a.fetch().setMaxRecords(2).setBatchSize(2)));
+            say(
+                    "share fetch finishes a batch",
+                    () -> a.take(a.fetch().setMaxRecords(2).setBatchSize(2)));
             say("share fetch of 1 byte", () -> a.take(a.fetch().setMaxBytes(1)));
         }
         try (ShareMember a = member("attempts", "share.delivery.count.limit=2")) {
@@ -147,7 +181,10 @@ final class ShareFetchCases extends ShareCases {
         String topic = topic("share-latest");
         produce(topic, batch("old"));
         try (ShareMember a = new ShareMember(servers, topic, topic).join()) {
-            say("share fetch starts at the end", () -> a.ask(a.fetch().setMaxWaitMs(1000)) + " " + a.ask(a.fetch().setMaxWaitMs(1000)));
+            say(
+                    "share fetch starts at the end",
+                    () -> a.ask(a.fetch().setMaxWaitMs(1000)) + " "
+                            + a.ask(a.fetch().setMaxWaitMs(1000)));
             produce(topic, batch("new"));
             say("share fetch gets what follows the end", a::take);
         }
@@ -157,7 +194,9 @@ final class ShareFetchCases extends ShareCases {
         try (ShareMember a = member("close");
                 ShareMember b = beside(a)) {
             a.take();
-            say("share acknowledge closes", () -> a.ask(a.acknowledgement(of(0, 2, ACCEPT)).setShareSessionEpoch(-1)));
+            say(
+                    "share acknowledge closes",
+                    () -> a.ask(a.acknowledgement(of(0, 2, ACCEPT)).setShareSessionEpoch(-1)));
             say("share fetch after closing", () -> a.ask(a.fetch().setShareSessionEpoch(1)));
             say("share fetch gets a closed session's records", b::take);
         }
@@ -186,7 +225,9 @@ final class ShareFetchCases extends ShareCases {
         }
         try (ShareMember a = member("no-renewal", "share.renew.acknowledge.enable=false")) {
             a.take();
-            say("share acknowledge renews against the config", () -> a.ask(a.acknowledgement(of(0, 5, RENEW)).setIsRenewAck(true)));
+            say(
+                    "share acknowledge renews against the config",
+                    () -> a.ask(a.acknowledgement(of(0, 5, RENEW)).setIsRenewAck(true)));
         }
     }
 }

@@ -52,7 +52,8 @@ final class ShareMember implements AutoCloseable {
     }
 
     static Batch batch(long first, long last, int... types) {
-        return new Batch(first, last, Arrays.stream(types).mapToObj(type -> (byte) type).toList());
+        return new Batch(
+                first, last, Arrays.stream(types).mapToObj(type -> (byte) type).toList());
     }
 
     ShareGroupHeartbeatRequestData heartbeat() {
@@ -70,7 +71,8 @@ final class ShareMember implements AutoCloseable {
             var response = (ShareGroupHeartbeatResponseData) wire.data(coordinator, 1, heartbeat());
             if (response.errorCode() == 0) {
                 memberEpoch = response.memberEpoch();
-                if (response.assignment() != null && !response.assignment().topicPartitions().isEmpty()) {
+                if (response.assignment() != null
+                        && !response.assignment().topicPartitions().isEmpty()) {
                     return this;
                 }
             }
@@ -91,10 +93,12 @@ final class ShareMember implements AutoCloseable {
     ShareFetchRequestData fetch(Uuid wantedTopic, int wantedPartition, Batch... batches) {
         FetchPartition partition = new FetchPartition().setPartitionIndex(wantedPartition);
         for (Batch batch : batches) {
-            partition.acknowledgementBatches().add(new ShareFetchRequestData.AcknowledgementBatch()
-                    .setFirstOffset(batch.first())
-                    .setLastOffset(batch.last())
-                    .setAcknowledgeTypes(batch.types()));
+            partition
+                    .acknowledgementBatches()
+                    .add(new ShareFetchRequestData.AcknowledgementBatch()
+                            .setFirstOffset(batch.first())
+                            .setLastOffset(batch.last())
+                            .setAcknowledgeTypes(batch.types()));
         }
         FetchTopic named = new FetchTopic().setTopicId(wantedTopic);
         named.partitions().add(partition);
@@ -123,10 +127,12 @@ final class ShareMember implements AutoCloseable {
     ShareAcknowledgeRequestData acknowledgement(Uuid wantedTopic, int wantedPartition, Batch... batches) {
         AcknowledgePartition partition = new AcknowledgePartition().setPartitionIndex(wantedPartition);
         for (Batch batch : batches) {
-            partition.acknowledgementBatches().add(new ShareAcknowledgeRequestData.AcknowledgementBatch()
-                    .setFirstOffset(batch.first())
-                    .setLastOffset(batch.last())
-                    .setAcknowledgeTypes(batch.types()));
+            partition
+                    .acknowledgementBatches()
+                    .add(new ShareAcknowledgeRequestData.AcknowledgementBatch()
+                            .setFirstOffset(batch.first())
+                            .setLastOffset(batch.last())
+                            .setAcknowledgeTypes(batch.types()));
         }
         AcknowledgeTopic named = new AcknowledgeTopic().setTopicId(wantedTopic);
         named.partitions().add(partition);
@@ -143,15 +149,20 @@ final class ShareMember implements AutoCloseable {
         var response = (ShareFetchResponseData) wire.data(leader, version, request);
         advance(response.errorCode(), request.shareSessionEpoch());
         List<String> partitions = new ArrayList<>();
-        response.responses().forEach(named -> named.partitions().forEach(partition -> {
-            String text = (partition.errorCode() == 0 ? "" : " fetch " + Errors.forCode(partition.errorCode()))
-                    + (partition.acknowledgeErrorCode() == 0 ? "" : " acknowledge " + Errors.forCode(partition.acknowledgeErrorCode()))
-                    + ranges(partition.acquiredRecords())
-                    + (partition.acquiredRecords().isEmpty() ? "" : " for " + response.acquisitionLockTimeoutMs() + " ms");
-            if (!text.isEmpty()) {
-                partitions.add(partition.partitionIndex() + ":" + text);
-            }
-        }));
+        response.responses()
+                .forEach(named -> named.partitions().forEach(partition -> {
+                    String text = (partition.errorCode() == 0 ? "" : " fetch " + Errors.forCode(partition.errorCode()))
+                            + (partition.acknowledgeErrorCode() == 0
+                                    ? ""
+                                    : " acknowledge " + Errors.forCode(partition.acknowledgeErrorCode()))
+                            + ranges(partition.acquiredRecords())
+                            + (partition.acquiredRecords().isEmpty()
+                                    ? ""
+                                    : " for " + response.acquisitionLockTimeoutMs() + " ms");
+                    if (!text.isEmpty()) {
+                        partitions.add(partition.partitionIndex() + ":" + text);
+                    }
+                }));
         return Errors.forCode(response.errorCode()) + " " + partitions;
     }
 
@@ -159,8 +170,10 @@ final class ShareMember implements AutoCloseable {
         var response = (ShareAcknowledgeResponseData) wire.data(leader, version, request);
         advance(response.errorCode(), request.shareSessionEpoch());
         List<String> partitions = new ArrayList<>();
-        response.responses().forEach(named -> named.partitions()
-                .forEach(partition -> partitions.add(partition.partitionIndex() + ": " + Errors.forCode(partition.errorCode()))));
+        response.responses()
+                .forEach(named -> named.partitions()
+                        .forEach(partition -> partitions.add(
+                                partition.partitionIndex() + ": " + Errors.forCode(partition.errorCode()))));
         return Errors.forCode(response.errorCode()) + " " + partitions;
     }
 
@@ -197,7 +210,8 @@ final class ShareMember implements AutoCloseable {
                     && ranges.get(i + 1).deliveryCount() == first.deliveryCount()) {
                 i++;
             }
-            text.append(" %d..%d#%d".formatted(first.firstOffset(), ranges.get(i).lastOffset(), first.deliveryCount()));
+            text.append(
+                    " %d..%d#%d".formatted(first.firstOffset(), ranges.get(i).lastOffset(), first.deliveryCount()));
         }
         return text.toString();
     }

@@ -46,7 +46,10 @@ class TestKitIT {
                 .containsExactly("orders");
         assertThat(client.admin().groups().list().join().all()).isEmpty();
         assertThat(client.admin().queues().list().join().all()).isEmpty();
-        client.admin().queues().create(NewQueue.of("shippers", "orders").withoutDeadLetterTopic()).join();
+        client.admin()
+                .queues()
+                .create(NewQueue.of("shippers", "orders").withoutDeadLetterTopic())
+                .join();
         LENT.add(client.admin().describeCluster().join().clusterId());
         assertThat(LENT).hasSize(1);
 

@@ -69,12 +69,12 @@ final class QueueExplanations {
         queue.getPartitionsList().forEach(this::checkRetention);
         checkLocks();
         checkLosses();
-        return response.setSummary("%s has %d workers, %d partitions and a lag of %d records, of which %d are acquired"
+        return response.setSummary("%s has %s, %s and a lag of %s, with %d acquired"
                         .formatted(
                                 name,
-                                workers(),
-                                queue.getPartitionsCount(),
-                                sum(QueuePartitionDescription::getLag),
+                                count(workers(), "worker"),
+                                count(queue.getPartitionsCount(), "partition"),
+                                count(sum(QueuePartitionDescription::getLag), "record"),
                                 sum(one -> one.getRecords().getAcquired())))
                 .addAllProblems(problems.values())
                 .addAllNotices(notices)
@@ -136,7 +136,8 @@ final class QueueExplanations {
         long waiting = sum(one ->
                 one.getLag() - one.getRecords().getDelayed() - one.getRecords().getDead());
         if (workers() == 0 && sum(one -> one.getRecords().getAcquired()) == 0 && waiting > 0) {
-            String message = name + " has no workers, and " + waiting + " records wait";
+            String message =
+                    name + " has no workers, and " + count(waiting, "record") + (waiting == 1 ? " waits" : " wait");
             addForQueue(problem("QUEUE_WITHOUT_WORKERS", message, "start its workers").toBuilder()
                     .setSinceMs(max(QueuePartitionDescription::getOldestAgeMs))
                     .build());
@@ -176,7 +177,7 @@ final class QueueExplanations {
         if (discarded > 0) {
             notices.add(problem(
                     "QUEUE_RECORDS_DISCARDED",
-                    name + " has discarded " + discarded + " dead records for lack of a dead-letter topic",
+                    name + " has discarded " + count(discarded, "dead record") + " for lack of a dead-letter topic",
                     queue.getDeadLetterTopic().isEmpty()
                             ? "keep future ones: `varve queue alter " + argument + " --set "
                                     + GroupConfigCatalog.DEAD_LETTER_TOPIC + "=TOPIC`"
@@ -186,7 +187,7 @@ final class QueueExplanations {
         if (expired > 0) {
             notices.add(problem(
                     "QUEUE_RECORDS_EXPIRED",
-                    "retention has deleted " + expired + " records before " + name + " had finished them",
+                    "retention has deleted " + count(expired, "record") + " that " + name + " had not finished",
                     "add workers, or raise the retention of its topics"));
         }
     }
@@ -231,5 +232,9 @@ final class QueueExplanations {
 
     private ClusterProblem problem(String reason, String message, String next) {
         return HealthCheck.problem(reason, "queue=" + queue.getQueue(), message, UNKNOWN, 0, next);
+    }
+
+    private static String count(long number, String noun) {
+        return number + " " + noun + (number == 1 ? "" : "s");
     }
 }

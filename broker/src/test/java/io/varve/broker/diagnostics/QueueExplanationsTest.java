@@ -41,7 +41,7 @@ class QueueExplanationsTest {
 
         assertThat(explain().getProblemsList()).isEmpty();
         assertThat(explain().getNoticesList()).isEmpty();
-        assertThat(explain().getSummary()).startsWith("queue mailers has 2 workers, 1 partitions and a lag of 50");
+        assertThat(explain().getSummary()).startsWith("queue mailers has 2 workers, 1 partition and a lag of 50");
     }
 
     @Test

@@ -68,7 +68,10 @@ class WorkQueueIT {
     static void start(@TempDir Path directory) throws IOException {
         nodes = ClusterProcesses.format(directory, 3);
         nodes.startAll();
-        client = VarveClient.builder().bootstrap(nodes.bootstrap()).requestTimeout(LONG).build();
+        client = VarveClient.builder()
+                .bootstrap(nodes.bootstrap())
+                .requestTimeout(LONG)
+                .build();
         producer = client.producer(Serde.string(), Serde.string()).build();
         queues = client.admin().queues();
     }
@@ -96,14 +99,16 @@ class WorkQueueIT {
         };
 
         // The first worker creates the queue.
-        try (QueueConsumer<String, String> stuck = worker("shared").prefetchRecords(0).build()) {
+        try (QueueConsumer<String, String> stuck =
+                worker("shared").prefetchRecords(0).build()) {
             Delivery<String, String> first = stuck.receive(1, LONG).get(0);
             try (Subscription one = worker("shared").listen("shared", handler);
                     Subscription two = worker("shared").listen("shared", handler)) {
                 send("shared", 2_000, 1);
                 until(() -> one.stats().done() + two.stats().done() == 2_000);
             }
-            QueueDescription.Partition partition = queues.describe("shared").join().partitions().get(0);
+            QueueDescription.Partition partition =
+                    queues.describe("shared").join().partitions().get(0);
             assertThat(partition.firstUnfinishedOffset()).hasValue(0);
             assertThat(partition.records().acquired()).isOne();
             first.ack().join();
@@ -111,17 +116,21 @@ class WorkQueueIT {
 
         assertThat(seen).hasSize(2_000).doesNotHaveDuplicates();
         assertThat(queues.describe("shared").join().lag()).hasValue(0);
-        queues.reset("shared", Map.of(TopicPartition.of("shared", 0), Start.offset(1_999))).join();
+        queues.reset("shared", Map.of(TopicPartition.of("shared", 0), Start.offset(1_999)))
+                .join();
         assertThat(queues.describe("shared").join().lag()).hasValue(2);
         queues.delete("shared").join();
-        until(() -> queues.list().join().all().stream().noneMatch(queue -> queue.name().equals("shared")));
+        until(() -> queues.list().join().all().stream()
+                .noneMatch(queue -> queue.name().equals("shared")));
     }
 
     @Test
     void shouldRetryWithBackOffThenDeadLetterAndRedrive() {
         createTopic("flaky", 1, Map.of());
-        queues.create(NewQueue.of("flaky", "flaky").config("queue.backoff.ms", "200")).join();
-        assertThat(queues.alter("flaky", Map.of("share.delivery.count.limit", "3"), List.of()).join())
+        queues.create(NewQueue.of("flaky", "flaky").config("queue.backoff.ms", "200"))
+                .join();
+        assertThat(queues.alter("flaky", Map.of("share.delivery.count.limit", "3"), List.of())
+                        .join())
                 .contains(new ConfigEntry("share.delivery.count.limit", "3", false));
         send("flaky", 1, 1);
         List<Integer> counts = new CopyOnWriteArrayList<>();
@@ -134,7 +143,8 @@ class WorkQueueIT {
                         throw new IOException("the mailbox is full");
                     }
                 });
-                QueueConsumer<String, String> dead = worker("dlq.flaky").group("postmaster").build()) {
+                QueueConsumer<String, String> dead =
+                        worker("dlq.flaky").group("postmaster").build()) {
             assertThat(dead.receive(10, LONG)).singleElement().satisfies(letter -> {
                 assertThat(letter.record().value()).isEqualTo("0");
                 assertThat(letter.record().headers())
@@ -156,7 +166,8 @@ class WorkQueueIT {
         createTopic("prompt", 1, Map.of());
         createTopic("delayed", 1, Map.of("delayed.delivery", "true"));
         Instant inAnHour = Instant.now().plus(Duration.ofHours(1));
-        assertThatThrownBy(() -> producer.sendSync(ProducerRecord.of("prompt", "k", "v").deliverAt(inAnHour)))
+        assertThatThrownBy(() ->
+                        producer.sendSync(ProducerRecord.of("prompt", "k", "v").deliverAt(inAnHour)))
                 .hasMessageContaining("delayed.delivery=true");
         producer.sendSync(ProducerRecord.of("delayed", "k", "in an hour").deliverAt(inAnHour));
         producer.sendSync(ProducerRecord.of("delayed", "k", "now"));
@@ -174,7 +185,9 @@ class WorkQueueIT {
     @Test
     void shouldKeepTheOrderOfEachKeyAcrossWorkersAndRetries() {
         createTopic("ordered", 2, Map.of());
-        queues.create(NewQueue.of("ordered", "ordered").config("queue.order", "key").config("queue.backoff.ms", "10"))
+        queues.create(NewQueue.of("ordered", "ordered")
+                        .config("queue.order", "key")
+                        .config("queue.backoff.ms", "10"))
                 .join();
         send("ordered", 400, 20);
         Map<String, List<Integer>> byKey = new ConcurrentHashMap<>();
@@ -183,7 +196,8 @@ class WorkQueueIT {
             if (number % 7 == 0 && delivery.deliveryCount() == 1) {
                 delivery.release();
             } else {
-                byKey.computeIfAbsent(delivery.record().key(), key -> new CopyOnWriteArrayList<>()).add(number);
+                byKey.computeIfAbsent(delivery.record().key(), key -> new CopyOnWriteArrayList<>())
+                        .add(number);
             }
         };
 
@@ -192,7 +206,9 @@ class WorkQueueIT {
             until(() -> one.stats().done() + two.stats().done() == 400);
         }
 
-        assertThat(byKey.values()).hasSize(20).allSatisfy(numbers -> assertThat(numbers).hasSize(20).isSorted());
+        assertThat(byKey.values())
+                .hasSize(20)
+                .allSatisfy(numbers -> assertThat(numbers).hasSize(20).isSorted());
     }
 
     @Test
@@ -203,7 +219,8 @@ class WorkQueueIT {
                 .resetOffsets("taken", Map.of(TopicPartition.of("taken", 0), Start.EARLIEST))
                 .join();
 
-        assertThatThrownBy(() -> worker("taken").listen("taken", delivery -> {}).ended().get(60, TimeUnit.SECONDS))
+        assertThatThrownBy(() ->
+                        worker("taken").listen("taken", delivery -> {}).ended().get(60, TimeUnit.SECONDS))
                 .hasMessageContainingAll("taken", "consumer group");
     }
 
@@ -215,12 +232,14 @@ class WorkQueueIT {
         List<Delivery<String, String>> held = new ArrayList<>();
         List<String> again = new ArrayList<>();
 
-        try (QueueConsumer<String, String> consumer = worker("durable").prefetchRecords(0).build()) {
+        try (QueueConsumer<String, String> consumer =
+                worker("durable").prefetchRecords(0).build()) {
             while (held.size() < 200) {
                 held.addAll(consumer.receive(200, LONG));
             }
-            Map<Boolean, List<Delivery<String, String>>> byEven =
-                    held.stream().collect(Collectors.partitioningBy(delivery -> delivery.record().offset() % 2 == 0));
+            Map<Boolean, List<Delivery<String, String>>> byEven = held.stream()
+                    .collect(Collectors.partitioningBy(
+                            delivery -> delivery.record().offset() % 2 == 0));
             byEven.get(true).stream().map(Delivery::ack).toList().forEach(CompletableFuture::join);
             nodes.kill(producer.partitionsFor("durable").get(0).leader());
 

@@ -66,7 +66,8 @@ class BatchScannerTest {
 
     @Test
     void shouldScanABatchWithFewerRecordsThanOffsetsForEveryQueue() {
-        ByteBuffer thin = BatchFilter.thin(keyed(BatchCodec.NONE, "a", "b"), 0, 1 << 20, record -> record.offset() % 2 == 0);
+        ByteBuffer thin =
+                BatchFilter.thin(keyed(BatchCodec.NONE, "a", "b"), 0, 1 << 20, record -> record.offset() % 2 == 0);
 
         assertThat(BatchScanner.needsScan(thin, 0, Mode.PLAIN)).isTrue();
     }

@@ -70,7 +70,8 @@ final class QueueChecks implements QueueEvents {
             QueueHistory.State state = history.state;
             if (state != null
                     && !truth.isStateLost(history)
-                    && state.head().getLeaderEpoch() >= evidence.partition(history.log).uncleanEpoch()) {
+                    && state.head().getLeaderEpoch()
+                            >= evidence.partition(history.log).uncleanEpoch()) {
                 skips.checkAll(history, state);
             }
         }
@@ -78,7 +79,9 @@ final class QueueChecks implements QueueEvents {
 
     Map<String, Long> counts() {
         Map<String, Long> all = new TreeMap<>(truth.counts);
-        truth.histories().forEach(one -> all.merge(truth.isExempt(one) ? "partitions exempted" : "partitions checked", 1L, Long::sum));
+        truth.histories()
+                .forEach(one ->
+                        all.merge(truth.isExempt(one) ? "partitions exempted" : "partitions checked", 1L, Long::sum));
         return all;
     }
 
@@ -120,7 +123,8 @@ final class QueueChecks implements QueueEvents {
             headCommitted(history, value.getHead());
         } else {
             if (!truth.isStateLost(history)) {
-                evidence.report("I40", history.log, "the state of queue " + key.getQueue() + " is deleted, but not its topic");
+                evidence.report(
+                        "I40", history.log, "the state of queue " + key.getQueue() + " is deleted, but not its topic");
             }
             history.state = null;
         }
@@ -239,7 +243,8 @@ final class QueueChecks implements QueueEvents {
                 ofLocks.forEach(Runnable::run);
             }
             LongStream.rangeClosed(ack.firstOffset(), ack.lastOffset())
-                    .forEach(offset -> check(history, (invariant, state) -> invariant.confirmed(history, state, offset, ack)));
+                    .forEach(offset ->
+                            check(history, (invariant, state) -> invariant.confirmed(history, state, offset, ack)));
         };
     }
 
@@ -249,7 +254,8 @@ final class QueueChecks implements QueueEvents {
             return;
         }
         if (state == null) { // Q2
-            evidence.report("I40", history.log, "queue " + history.partition.queue() + " works without a committed head");
+            evidence.report(
+                    "I40", history.log, "queue " + history.partition.queue() + " works without a committed head");
         } else {
             invariants.forEach(invariant -> event.accept(invariant, state));
         }

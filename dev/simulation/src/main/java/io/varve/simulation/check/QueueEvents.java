@@ -30,8 +30,9 @@ public interface QueueEvents {
     /** Records on their way to a worker, with the batches that hold them. */
     record Handout(QueuePartition partition, List<BatchSeen> batches, List<Grant.Range> ranges, Receipt receipt) {
         public static Handout of(QueuePartition partition, Grant grant) {
-            List<BatchSeen> batches =
-                    grant.batches().stream().map(batch -> ((Identified) batch).seen()).toList();
+            List<BatchSeen> batches = grant.batches().stream()
+                    .map(batch -> ((Identified) batch).seen())
+                    .toList();
             return new Handout(partition, batches, grant.ranges(), grant.receipt());
         }
 

@@ -77,7 +77,8 @@ final class NodeQueues implements LeaderHost {
                 node.nodeId(),
                 node.replicas()::heard,
                 partition -> new CompactedStateLog(node, partition, random));
-        this.cores = new LeaderCores(coordinator.loop(), this, new PendingBudget(PENDING_BYTES), LeaderCores.Limits.DEFAULT);
+        this.cores =
+                new LeaderCores(coordinator.loop(), this, new PendingBudget(PENDING_BYTES), LeaderCores.Limits.DEFAULT);
         coordinator.onEndOfTurn(() -> {
             var unused = now();
             cores.endOfTurn();
@@ -101,7 +102,10 @@ final class NodeQueues implements LeaderHost {
         latestWallMillis = Math.max(latestWallMillis, wallMillis);
         events().wallRead(wallMillis);
         return new QueueEvents.Moment(
-                world.scheduler().now(), TimeUnit.NANOSECONDS.toMillis(loop().nowNanos()), wallMillis, latestWallMillis);
+                world.scheduler().now(),
+                TimeUnit.NANOSECONDS.toMillis(loop().nowNanos()),
+                wallMillis,
+                latestWallMillis);
     }
 
     void isolated(boolean now) {
@@ -163,7 +167,8 @@ final class NodeQueues implements LeaderHost {
         HostedReplica replica = replica(partition);
         if (image == null || replica == null || image.leader() != node.nodeId() || isIsolated) {
             throw new CoordinatorException(
-                    ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER, "node " + node.nodeId() + " does not lead " + partition);
+                    ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
+                    "node " + node.nodeId() + " does not lead " + partition);
         }
         return new Leadership(
                 "queue " + partition.queue() + ", " + replica.partition().name(),
@@ -178,7 +183,8 @@ final class NodeQueues implements LeaderHost {
 
     @Override
     public QueuePort port(OpenCore core) {
-        return new SimQueuePort(this, core, Objects.requireNonNull(replica(core.partition())).partition());
+        return new SimQueuePort(
+                this, core, Objects.requireNonNull(replica(core.partition())).partition());
     }
 
     @Override

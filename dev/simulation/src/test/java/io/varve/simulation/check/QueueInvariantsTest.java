@@ -182,11 +182,14 @@ class QueueInvariantsTest {
     }
 
     private List<Violation> unfinished() {
-        return cluster.checker.unhealed().stream().filter(one -> one.invariant().equals("L11")).toList();
+        return cluster.checker.unhealed().stream()
+                .filter(one -> one.invariant().equals("L11"))
+                .toList();
     }
 
     private void open(QueueSettings.Mode mode) {
-        events.declare("q", new QueueSettings(LOCK_MILLIS, LIMIT, 10, 10, new QueueSettings.Backoff(100, 400), "dead", mode));
+        events.declare(
+                "q", new QueueSettings(LOCK_MILLIS, LIMIT, 10, 10, new QueueSettings.Backoff(100, 400), "dead", mode));
         long id = cluster.send(AckLevel.ALL);
         cluster.checker.failed(1, "t", 0, FakeCluster.RECORDS, FakeCluster.RECORDS, false);
         byte[] key = {1};
@@ -204,7 +207,10 @@ class QueueInvariantsTest {
 
     /** With the receipt of the next delivery. */
     private StoredRun.Builder locked(int offset) {
-        return run(offset).setState(StoredState.STORED_STATE_ACQUIRED).setLockEpoch(epoch).setAcquisition(acquisitions + 1);
+        return run(offset)
+                .setState(StoredState.STORED_STATE_ACQUIRED)
+                .setLockEpoch(epoch)
+                .setAcquisition(acquisitions + 1);
     }
 
     private void store(StoredRun.Builder... unfinished) {
@@ -215,7 +221,10 @@ class QueueInvariantsTest {
         QueuePage.Builder page = QueuePage.newBuilder();
         List.of(unfinished).forEach(page::addRuns);
         QueueHead.Builder head = QueueHead.newBuilder().setStateEpoch(epoch).setEndOffset(endOffset);
-        QueueRecordKey key = QueueRecordKey.newBuilder().setQueue("q").setTopicId(Uuids.toBytes(TOPIC)).build();
+        QueueRecordKey key = QueueRecordKey.newBuilder()
+                .setQueue("q")
+                .setTopicId(Uuids.toBytes(TOPIC))
+                .build();
         ByteBuffer bytes = batchOf(
                 key.toBuilder().setPage(0).build().toByteArray(),
                 QueueRecord.newBuilder().setPage(page).build().toByteArray(),
@@ -251,7 +260,8 @@ class QueueInvariantsTest {
 
     private Receipt deliver(long offset, int deliveryCount) {
         Receipt receipt = new Receipt(epoch, ++acquisitions);
-        var handout = new QueueEvents.Handout(QUEUE, List.of(batch), List.of(new Grant.Range(offset, offset, deliveryCount)), receipt);
+        var handout = new QueueEvents.Handout(
+                QUEUE, List.of(batch), List.of(new Grant.Range(offset, offset, deliveryCount)), receipt);
         events.acquired(handout, LOCK_MILLIS, now());
         events.delivered(session, handout);
         return receipt;

@@ -34,8 +34,7 @@ public record FindCoordinator(Broker broker) implements Handler<FindCoordinatorR
     private CompletableFuture<Coordinator> find(Call call, byte type, String key) {
         boolean isGroup = type == CoordinatorType.GROUP.id();
         if (!isGroup && type != CoordinatorType.TRANSACTION.id()) {
-            String why = "this cluster has coordinators for groups and transactions, but not for keys of type "
-                    + type;
+            String why = "this cluster has coordinators for groups and transactions, but not for keys of type " + type;
             return CompletableFuture.completedFuture(refused(key, Errors.INVALID_REQUEST, why));
         }
         try {

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param batches owned by the code that writes them into a response
  * @param onProgress receives true when the socket has taken a buffer, and false for a part of one; null if the connection's reads are charged for them
  */
-public record StoredRecords(List<ByteBuf> batches, int sizeInBytes, @Nullable Consumer<Boolean> onProgress)
-        implements BaseRecords {
+public record StoredRecords(
+        List<ByteBuf> batches, int sizeInBytes, @Nullable Consumer<Boolean> onProgress) implements BaseRecords {
     public StoredRecords(List<ByteBuf> batches, int sizeInBytes) {
         this(batches, sizeInBytes, null);
     }

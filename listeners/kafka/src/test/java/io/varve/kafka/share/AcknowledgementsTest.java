@@ -68,8 +68,8 @@ class AcknowledgementsTest {
     @Test
     void shouldGiveAFetchOnlyErrorsThatTheJavaClientKnows() {
         EnumSet<Errors> given = EnumSet.noneOf(Errors.class);
-        for (ErrorReason reason : EnumSet.complementOf(
-                EnumSet.of(ErrorReason.UNRECOGNIZED, ErrorReason.ERROR_REASON_UNSPECIFIED))) {
+        for (ErrorReason reason :
+                EnumSet.complementOf(EnumSet.of(ErrorReason.UNRECOGNIZED, ErrorReason.ERROR_REASON_UNSPECIFIED))) {
             given.add(PartitionResult.ofFetch(ErrorReasons.error(reason, "why")).error());
         }
 

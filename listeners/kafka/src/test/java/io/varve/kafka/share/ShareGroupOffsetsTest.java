@@ -127,12 +127,10 @@ class ShareGroupOffsetsTest {
         assertThat(shareVersion()).isZero();
         assertThat(errors(heartbeat(0).setSubscribedTopicNames(List.of(NAME)))).containsExactly(Errors.INVALID_REQUEST);
         for (ApiMessage request : List.of(
-                member.fetch(0),
-                member.acknowledgement(0, 0, ACCEPT),
-                describe(null),
-                alter(0, NAME),
-                delete(NAME))) {
-            assertThat(admin.ask(request.highestSupportedVersion(), request).data().toString())
+                member.fetch(0), member.acknowledgement(0, 0, ACCEPT), describe(null), alter(0, NAME), delete(NAME))) {
+            assertThat(admin.ask(request.highestSupportedVersion(), request)
+                            .data()
+                            .toString())
                     .contains("errorCode=" + Errors.UNSUPPORTED_VERSION.code());
         }
     }
