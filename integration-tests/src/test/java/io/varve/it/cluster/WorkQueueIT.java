@@ -150,7 +150,9 @@ class WorkQueueIT {
                 assertThat(letter.record().headers())
                         .contains(
                                 Header.of("varve.dlq.attempts", "3"),
-                                Header.of("varve.dlq.message", "java.io.IOException: the mailbox is full"));
+                                Header.of(
+                                        "varve.dlq.message",
+                                        "delivery 3 of 3 failed: java.io.IOException: the mailbox is full"));
             });
             assertThat(queues.redrive(Redrive.of("flaky")).join()).isEqualTo(new RedriveResult(1, 0, 0, 0));
             until(() -> worker.stats().done() == 1);
