@@ -12,6 +12,7 @@ import io.varve.proto.v1.Error;
 import io.varve.transport.CallFailure;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
+import java.nio.channels.ClosedChannelException;
 import java.util.Map;
 import java.util.Optional;
 
@@ -56,7 +57,10 @@ public final class Errors {
             return tls;
         }
         String said = CallFailure.text(failure);
-        return switch (status.getCode()) {
+        // gRPC reports a write to a connection that has just closed as UNKNOWN.
+        boolean isClosed = status.getCode() == Status.Code.UNKNOWN
+                && CallFailure.find(failure, ClosedChannelException.class) != null;
+        return switch (isClosed ? Status.Code.UNAVAILABLE : status.getCode()) {
             case UNAVAILABLE, CANCELLED, ABORTED ->
                 network(what + " failed: " + said, neverSent(failure) ? Outcome.NOT_APPLIED : Outcome.INDETERMINATE);
             case DEADLINE_EXCEEDED ->
