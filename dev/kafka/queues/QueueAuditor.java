@@ -56,7 +56,10 @@ final class QueueAuditor {
         isOrdered = args[3].equals("ordered");
         jobs = Integer.parseInt(args[4]);
         share = jobs / Integer.parseInt(args[5]);
-        client = VarveClient.builder().bootstrap(bootstrap).build();
+        client = VarveClient.builder()
+                .bootstrap(bootstrap)
+                .requestTimeout(TIMEOUT)
+                .build();
         admin = Admin.create(Map.of("bootstrap.servers", servers, "request.timeout.ms", 5_000));
     }
 
@@ -140,8 +143,9 @@ final class QueueAuditor {
     }
 
     private Void produce() throws Exception {
-        try (Producer<String, String> producer =
-                client.producer(Serde.string(), Serde.string()).build()) {
+        try (Producer<String, String> producer = client.producer(Serde.string(), Serde.string())
+                .deliveryTimeout(TIMEOUT)
+                .build()) {
             while (produced.get() < jobs) {
                 int end = Math.min(released.get(), produced.get() + CHUNK_JOBS);
                 var results = new ArrayList<CompletableFuture<?>>();
