@@ -171,13 +171,18 @@ class QueueSessionTest extends QueueFixture {
         TestWorker worker = worker();
         worker.session.addCredit(6, 0);
 
-        Taken first = next(worker.streamed);
+        long sentBytes = 0;
+        for (int records = 0; records < 3; ) { // The reader decides in how many grants the records arrive.
+            Taken taken = next(worker.streamed);
+            records += taken.offsets().size();
+            sentBytes += taken.sizeBytes();
+        }
         assertThat(next(worker.stalls).getReason()).isEqualTo(ERROR_REASON_THROTTLING_QUOTA_EXCEEDED);
         assertThat(acquired()).isEqualTo(3);
-        assertThat(node.readBudget().usedBytes()).isGreaterThan(first.sizeBytes());
+        assertThat(node.readBudget().usedBytes()).isGreaterThan(sentBytes);
 
-        worker.session.flushed(first.sizeBytes());
-        assertThat(next(worker.streamed).offsets()).containsExactly(3L, 4L, 5L);
+        worker.session.flushed(sentBytes);
+        assertThat(next(worker.streamed).offsets()).startsWith(3L);
     }
 
     @Test
