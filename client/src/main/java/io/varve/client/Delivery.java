@@ -52,7 +52,7 @@ public interface Delivery<K, V> {
 
     /**
      * Gives up on the record. The queue copies it to its dead-letter topic, with the reason in a header, or discards it
-     * if there is no such topic.
+     * if there is no such topic. The queue keeps the first 200 bytes of a reason.
      */
     CompletableFuture<Void> reject(String reason);
 

@@ -20,8 +20,9 @@ import java.util.List;
 public interface QueueConsumer<K, V> extends AutoCloseable {
     /**
      * Blocks until at least one record is available, and returns at most {@code max} records. The locks of these
-     * records are not renewed automatically; see {@link Delivery#renew}. A record that cannot be deserialized is
-     * released for a retry instead of being returned, and one in a damaged batch is rejected.
+     * records are renewed only by {@link Delivery#renew}, unless {@link QueueConsumerBuilder#maxProcessingTime} is set.
+     * A record that cannot be deserialized is released for a retry instead of being returned, and one in a damaged
+     * batch is rejected.
      *
      * @param wait how long to wait for the first record. Zero returns only records that have already arrived, and the
      *     consumer keeps those for one second, so a caller that asks less often than that must wait
@@ -34,7 +35,8 @@ public interface QueueConsumer<K, V> extends AutoCloseable {
 
     /**
      * Waits for the confirmations of the settled deliveries, for at most the client's request timeout, and returns all
-     * other records to the queue without counting a failure. Closing a closed consumer has no effect.
+     * other records to the queue without counting a failure. It also waits on a thread that was interrupted before the
+     * call. Closing a closed consumer has no effect.
      */
     @Override
     void close();

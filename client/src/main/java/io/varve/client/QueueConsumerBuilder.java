@@ -8,6 +8,8 @@ import io.varve.client.internal.queue.QueueReceiver;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Configures a worker of a queue. Obtain a builder from {@link VarveClient#queueConsumer()}. Only {@link #group} is
@@ -31,7 +33,7 @@ public final class QueueConsumerBuilder<K, V> {
     private int concurrency = 1;
     private int prefetchRecords = 10_000;
     private long prefetchBytes = 16L << 20;
-    private Duration maxProcessingTime = Duration.ofMinutes(15);
+    private @Nullable Duration maxProcessingTime;
 
     QueueConsumerBuilder(ClientContext context, Serde<K> keySerde, Serde<V> valueSerde) {
         this.context = context;
@@ -85,8 +87,9 @@ public final class QueueConsumerBuilder<K, V> {
     }
 
     /**
-     * Sets for how long the lock of a record is renewed while the handler runs. The default is 15 minutes. After that
-     * the lock expires, and the queue counts a failure. The handler is not interrupted.
+     * Sets for how long the worker renews the lock of a delivery that is not settled. After that the lock expires, and
+     * the queue counts a failure. A handler is not interrupted. The default is 15 minutes for {@link #listen}, and no
+     * renewal for {@link #build}.
      */
     public QueueConsumerBuilder<K, V> maxProcessingTime(Duration value) {
         maxProcessingTime = value;
@@ -100,7 +103,7 @@ public final class QueueConsumerBuilder<K, V> {
      * @throws IllegalArgumentException if no group or topic is set, or a setting is out of range
      */
     public QueueConsumer<K, V> build() {
-        return new QueueReceiver<>(context, settings(topics), keySerde, valueSerde);
+        return new QueueReceiver<>(context, settings(topics, maxProcessingTime), keySerde, valueSerde);
     }
 
     /** Starts a worker on one topic. See {@link #listen(Collection, DeliveryHandler)}. */
@@ -112,7 +115,8 @@ public final class QueueConsumerBuilder<K, V> {
      * Starts a worker that passes records to the handler until it is closed. Returning from the handler accepts a
      * record, and throwing releases it. The serdes run on the handler's threads, and a record that cannot be
      * deserialized is released too. One in a damaged batch is rejected. The worker ends only on a failure that would
-     * recur, such as a missing permission.
+     * recur, such as a missing permission, a compression codec that cannot be loaded, or an {@link Error} from the
+     * handler, whose record is released first.
      *
      * <p>In {@link Subscription#stats}, {@code done} counts accepted records, {@code retries} released ones and
      * {@code deadLettered} rejected ones, each when it is confirmed. {@link Subscription#pause} and
@@ -121,11 +125,12 @@ public final class QueueConsumerBuilder<K, V> {
      * @throws IllegalArgumentException if no group or topic is set, or a setting is out of range
      */
     public Subscription listen(Collection<String> names, DeliveryHandler<K, V> handler) {
-        return new QueueListener<>(context, settings(names), keySerde, valueSerde, handler);
+        Duration renewal = Objects.requireNonNullElse(maxProcessingTime, Duration.ofMinutes(15));
+        return new QueueListener<>(context, settings(names, renewal), keySerde, valueSerde, handler);
     }
 
-    private QueueConsumerSettings settings(Collection<String> names) {
+    private QueueConsumerSettings settings(Collection<String> names, @Nullable Duration renewal) {
         return new QueueConsumerSettings(
-                group, List.copyOf(names), concurrency, prefetchRecords, prefetchBytes, maxProcessingTime);
+                group, List.copyOf(names), concurrency, prefetchRecords, prefetchBytes, renewal);
     }
 }

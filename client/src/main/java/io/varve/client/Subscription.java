@@ -7,7 +7,9 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A running consumer that passes records to a {@link RecordListener}. Start one with
  * {@link ConsumerBuilder#listen(String, RecordListener, Listen)}. Each record is processed at least once, because an
- * offset is committed only after all earlier records of its partition have been processed. <i>Thread-safe.</i>
+ * offset is committed only after all earlier records of its partition have been processed. A worker of a queue is a
+ * subscription too; {@link QueueConsumerBuilder#listen(java.util.Collection, DeliveryHandler)} says how it differs.
+ * <i>Thread-safe.</i>
  */
 public interface Subscription extends AutoCloseable {
     /**

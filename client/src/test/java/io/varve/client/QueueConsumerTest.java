@@ -14,6 +14,8 @@ import io.varve.proto.v1.AckAction;
 import io.varve.proto.v1.AckRange;
 import io.varve.proto.v1.ErrorReason;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -22,11 +24,14 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Workers against two fake nodes, each of which leads one partition. */
 @Timeout(60)
@@ -277,6 +282,96 @@ class QueueConsumerTest extends GroupFixture {
 
         assertThatThrownBy(() -> subscription.ended().join()).hasMessageContainingAll("offset 0 of t-0", "Mailer");
         assertThat(count(entry -> entry.failures > 0)).isOne();
+    }
+
+    @Test
+    void shouldReleaseTheRecordAndContinueWhenTheHandlerThrowsAPlainThrowable() {
+        send(0, "a");
+        try (Subscription subscription = worker().listen("t", delivery -> {
+            if (delivery.deliveryCount() == 1) {
+                QueueConsumerTest.<RuntimeException>raise(new Throwable("from Kotlin"));
+            }
+        })) {
+            until(() -> subscription.stats().equals(new SubscriptionStats(1, 1, 0, 0, 0)));
+        }
+    }
+
+    @SuppressWarnings("unchecked")
+    private static <T extends Throwable> void raise(Throwable any) throws T {
+        throw (T) any;
+    }
+
+    @Test
+    void shouldConfirmAndReturnItsRecordsWhenAnInterruptedThreadClosesIt() {
+        send(0, "a", "b");
+        QueueConsumer<String, String> consumer = worker().build();
+        Delivery<String, String> first = consumer.receive(10, LONG).get(0);
+        AtomicInteger attempts = new AtomicInteger();
+        cluster.queue.answers = range -> attempts.incrementAndGet() > 3
+                ? null
+                : ErrorReasons.error(ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT, "too slow");
+        CompletableFuture<Void> accepted = first.ack();
+
+        Thread.currentThread().interrupt();
+        consumer.close();
+
+        assertThat(Thread.interrupted()).isTrue();
+        accepted.join();
+        assertThat(count(entry -> entry.holder != null || entry.failures > 0)).isZero();
+    }
+
+    @Test
+    void shouldRenewTheLocksOfAConsumerThatHasAMaximumProcessingTime() {
+        cluster.queue.lockMs = 30;
+        send(0, "a");
+
+        try (QueueConsumer<String, String> consumer =
+                worker().maxProcessingTime(LONG).build()) {
+            assertThat(consumer.receive(1, LONG)).hasSize(1);
+            until(() -> acks(AckAction.ACK_ACTION_RENEW).size() >= 2);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldEndWithoutFailingARecordWhenItCannotLoadTheCodec(@TempDir Path directory) throws Exception {
+        try (Producer<String, String> compressing = client.producer(Serde.string(), Serde.string())
+                .compression(Codec.ZSTD)
+                .build()) {
+            compressing.sendSync(ProducerRecord.of("t", "k", "v".repeat(10_000)));
+        }
+        Path said = directory.resolve("said");
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-Djava.io.tmpdir=" + Files.createFile(directory.resolve("no-directory")),
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Main.class.getName(),
+                        cluster.node(1).address())
+                .redirectErrorStream(true)
+                .redirectOutput(said.toFile())
+                .start();
+        try {
+            assertThat(process.waitFor()).isOne();
+        } finally {
+            process.destroyForcibly();
+        }
+
+        assertThat(said).content().contains("reading offset 0 of t-", "zstd cannot be used in this process");
+        assertThat(count(entry -> entry.isDone || entry.failures > 0)).isZero();
+    }
+
+    /** A worker in a process of its own. */
+    static final class Main {
+        public static void main(String[] args) {
+            try (VarveClient client = VarveClient.builder().bootstrap(args[0]).build()) {
+                DeliveryHandler<byte[], byte[]> handler = delivery -> {
+                    throw new AssertionError("the record was decompressed");
+                };
+                client.queueConsumer().group("q").listen("t", handler).ended().join();
+            }
+        }
     }
 
     @Test

@@ -56,7 +56,7 @@ public final class FakeQueue {
         public int failures;
         public boolean isDone;
         public @Nullable Session holder;
-        long acquisition;
+        public long acquisition;
         long deadlineMs;
     }
 

@@ -39,11 +39,11 @@ final class GrantedBatches {
     static final class UnreadableException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        /** How the record is settled. */
+        /** How the record is settled. It is returned only if this process is at fault, and the worker must end. */
         final AckAction action;
 
-        UnreadableException(AckAction action, String message) {
-            super(message, null, false, false);
+        UnreadableException(AckAction action, String message, @Nullable Throwable cause) {
+            super(message, cause, false, false);
             this.action = action;
         }
     }
@@ -56,17 +56,25 @@ final class GrantedBatches {
 
     static <K, V> ConsumerRecord<K, V> decode(Job job, Serde<K> keySerde, Serde<V> valueSerde)
             throws UnreadableException {
-        Parsed all = ((GrantedBatches) job.payload()).parsed();
+        Parsed all;
+        try {
+            all = ((GrantedBatches) job.payload()).parsed();
+        } catch (RuntimeException e) {
+            // A codec that this process cannot load would fail every record, and use up its deliveries.
+            throw new UnreadableException(AckAction.ACK_ACTION_RETURN, "reading " + job + " failed: " + e, e);
+        }
         LogRecord record = all.records.get(job.index());
         if (record == null) {
-            throw new UnreadableException(AckAction.ACK_ACTION_REJECT, "the record could not be read: " + all.damage);
+            throw new UnreadableException(
+                    AckAction.ACK_ACTION_REJECT, "the record could not be read: " + all.damage, null);
         }
         try {
             return RecordDecoder.decode(
                     job.topic(), job.partition(), record, all.leaderEpochs[job.index()], keySerde, valueSerde);
         } catch (RuntimeException e) {
             // The serde may be at fault, and then rejecting would discard every record.
-            throw new UnreadableException(AckAction.ACK_ACTION_RELEASE, "the record could not be deserialized: " + e);
+            throw new UnreadableException(
+                    AckAction.ACK_ACTION_RELEASE, "the record could not be deserialized: " + e, e);
         }
     }
 

@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A {@link Delivery} of a {@link Worker}, whose lock guards the mutable fields. <i>Thread-safe.</i> */
 final class QueueDelivery<K, V> implements Delivery<K, V> {
-    private static final int MAX_REASON_CHARS = 1_000;
+    /** A node keeps only 200 bytes of a reason. */
+    private static final int MAX_REASON_CHARS = 200;
+
     private static final Duration MAX_DELAY = Duration.ofDays(36_500);
 
     private final Worker worker;

@@ -55,7 +55,7 @@ public final class QueueListener<K, V> implements Subscription {
         this.keySerde = keySerde;
         this.valueSerde = valueSerde;
         this.handler = handler;
-        this.worker = new Worker(context, settings, settings.maxProcessingTime());
+        this.worker = new Worker(context, settings);
         String name = context.threadName("queue");
         this.closer = Daemons.named(name + "-close").newThread(this::finish);
         ThreadFactory factory = Daemons.named(name + "-handler");
@@ -88,7 +88,7 @@ public final class QueueListener<K, V> implements Subscription {
             return new Result(job, delivery, null, "");
         } catch (GrantedBatches.UnreadableException e) {
             return new Result(job, null, e, "");
-        } catch (Exception | Error e) {
+        } catch (Throwable e) { // Kotlin and Scala also throw what is neither an Exception nor an Error.
             return new Result(job, delivery, e, QueueDelivery.shortened(e.toString()));
         } finally {
             // An interrupt was meant for this record's handler.
@@ -148,8 +148,7 @@ public final class QueueListener<K, V> implements Subscription {
         }
         if (failure instanceof Error) {
             // A missing class or a lack of memory would fail every record, and use up its deliveries.
-            String what = "processing offset " + job.offset() + " of " + job.topic() + "-" + job.partition();
-            worker.core.fail(InternalErrors.of(failure, what, Outcome.INDETERMINATE));
+            worker.core.fail(InternalErrors.of(failure, "processing " + job, Outcome.INDETERMINATE));
         }
     }
 

@@ -31,7 +31,7 @@ public final class QueueReceiver<K, V> implements QueueConsumer<K, V> {
         this.context = context;
         this.keySerde = keySerde;
         this.valueSerde = valueSerde;
-        this.worker = new Worker(context, settings, Duration.ZERO);
+        this.worker = new Worker(context, settings);
         context.opened(this);
         worker.start();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.queue;
 
+import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
 import io.varve.client.internal.ClientContext;
@@ -62,17 +63,17 @@ final class Worker implements Cluster.News {
     private long warnAtNanos;
     private boolean hasFailed;
 
-    /** @param renewal for how long locks are renewed; zero if the application renews them */
-    Worker(ClientContext context, QueueConsumerSettings settings, Duration renewal) {
+    Worker(ClientContext context, QueueConsumerSettings settings) {
         this.context = context;
         this.settings = settings;
+        Duration renewal = settings.maxProcessingTime();
         this.core = new WorkerCore(
                 new WorkerSettings(
                         settings.queue(),
                         settings.topics(),
                         settings.prefetchRecords(),
                         settings.prefetchBytes(),
-                        renewal.toNanos(),
+                        renewal == null ? 0 : renewal.toNanos(),
                         context.settings().requestTimeout().toNanos()),
                 new Port());
     }
@@ -193,8 +194,20 @@ final class Worker implements Cluster.News {
     /** Settles a record that the application cannot be given. Needs the lock. */
     void settleUnreadable(Job job, GrantedBatches.UnreadableException failure, long now) {
         String reason = String.valueOf(failure.getMessage());
-        String fate = failure.action == AckAction.ACK_ACTION_REJECT ? " is rejected: " : " is released: ";
-        warn("offset " + job.offset() + " of " + job.topic() + "-" + job.partition() + fate + reason);
+        if (failure.action == AckAction.ACK_ACTION_RETURN) {
+            core.fail(new ErrorDetails(
+                    ErrorCode.INTERNAL,
+                    "UNKNOWN_SERVER_ERROR",
+                    reason,
+                    "",
+                    false,
+                    Outcome.NOT_APPLIED,
+                    Map.of(),
+                    failure.getCause()));
+        } else {
+            String fate = failure.action == AckAction.ACK_ACTION_REJECT ? " is rejected: " : " is released: ";
+            warn(job + fate + reason, failure.getCause());
+        }
         String text = QueueDelivery.shortened(reason);
         core.decide(new Decision(job, failure.action, Decision.BACK_OFF, text, null), false, now);
     }
@@ -266,6 +279,8 @@ final class Worker implements Cluster.News {
 
     /** Waits for the confirmations, returns all other records, and ends the streams. */
     void close() {
+        // An interrupt is often the very reason to close. Without the waits, the nodes would see a lost connection (Q7).
+        boolean wasInterrupted = Thread.interrupted();
         lock();
         try {
             core.pause(true);
@@ -280,6 +295,9 @@ final class Worker implements Cluster.News {
         } finally {
             unlock();
             context.cluster().forget(this);
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 

@@ -18,10 +18,11 @@ public record Decision(
         @Nullable Object waiter) {
     public static final long BACK_OFF = -1;
 
-    /** Returns whether this decision and the next one can be sent as one range. */
+    /** Returns whether this decision and the next one can be sent as one range, which fails as a whole. */
     boolean continuesWith(Decision next) {
         return next.job.lease == job.lease
                 && next.job.offset == job.offset + 1
+                && !(job.hasOwnDeadline || next.job.hasOwnDeadline)
                 && next.action == action
                 && next.delayMillis == delayMillis
                 && next.reason.equals(reason);

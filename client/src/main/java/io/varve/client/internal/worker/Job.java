@@ -11,6 +11,9 @@ public final class Job {
     long renewAtNanos;
     boolean isRenewing;
 
+    /** Whether the application has renewed the lock, which may then outlast those of its neighbours. */
+    boolean hasOwnDeadline;
+
     Job(Lease lease, int index, long offset, int deliveryCount, long startedNanos) {
         this.lease = lease;
         this.index = index;
@@ -44,5 +47,10 @@ public final class Job {
     /** Returns the record's position among the acquired records of its grant. */
     public int index() {
         return index;
+    }
+
+    @Override
+    public String toString() {
+        return "offset " + offset + " of " + lease.route;
     }
 }

@@ -178,7 +178,9 @@ public final class WorkerCore {
             port.completed(List.of(decision), closed(Outcome.NOT_APPLIED));
             return;
         }
-        if (decision.action() != AckAction.ACK_ACTION_RENEW) {
+        if (decision.action() == AckAction.ACK_ACTION_RENEW) {
+            decision.job().hasOwnDeadline = true;
+        } else {
             renewed.remove(decision.job());
             credits.finished(decision.job(), now);
             unconfirmed++;

@@ -11,6 +11,7 @@ import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AckAction;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -116,6 +117,30 @@ class WorkerCoreTest {
         sim.run(40 * SECOND);
         sim.queue.advanceTo(sim.now / MS);
         assertThat(sim.queue.expiredLocks).isOne();
+    }
+
+    @Test
+    void shouldNotLetALostLockFailTheAcceptOfARenewedNeighbour() {
+        WorkerSimulation sim = new WorkerSimulation(1, 1, 2);
+        sim.durations = job -> 1_000 * SECOND;
+        sim.produce(0, 2);
+        sim.run(SECOND);
+        sim.core.decide(decision(sim.started.get(0), AckAction.ACK_ACTION_RENEW), true, sim.now);
+        sim.run(SECOND);
+        sim.core.pause(true);
+        sim.queue.entries(WorkerSimulation.name(0)).get(1).acquisition++; // It has passed to another worker.
+
+        List<Decision> accepts = sim.started.stream()
+                .map(job -> decision(job, AckAction.ACK_ACTION_ACCEPT))
+                .toList();
+        accepts.forEach(accept -> sim.core.decide(accept, true, sim.now));
+        sim.run(SECOND);
+
+        assertThat(accepts).map(accept -> sim.outcomes.get(accept).isEmpty()).containsExactly(true, false);
+    }
+
+    private static Decision decision(Job job, AckAction action) {
+        return new Decision(job, action, Decision.BACK_OFF, "", null);
     }
 
     @Test
