@@ -39,10 +39,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Time passes only in {@link #advance}, so delays and the 30-second locks end only there. A released record is
  * available at once, and is dead after 5 deliveries unless {@link #deliveryLimit} says otherwise. Decisions are confirmed
- * immediately. The mock does not keep the order per key. <i>Thread-safe.</i>
+ * immediately. As on a node, an accept after its lock has expired succeeds unless another delivery holds the record. The
+ * mock does not keep the order per key. <i>Thread-safe.</i>
  */
 public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
     private static final long LOCK_MS = 30_000;
+
+    /** A listening worker renews a lock for 15 minutes. */
+    private static final long HANDLER_LOCK_MS = 900_000 + LOCK_MS;
 
     /**
      * A record that was rejected or has reached the delivery limit.
@@ -78,7 +82,8 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
         long timestampMs = Objects.requireNonNullElse(record.timestampMs(), nowMs);
         Pending pending = new Pending(new ConsumerRecord<>(
                 record.topic(), partition, offset, timestampMs, 1, record.key(), record.value(), record.headers()));
-        pending.dueMs = advancedMs + Math.max(deliveryTimeMs(record.headers()), nowMs) - nowMs;
+        // The header is rounded up, so the clock must be too, or advancing by exactly the delay could fall short.
+        pending.dueMs = advancedMs + Math.max(deliveryTimeMs(record.headers()) - (nowMs + 1), 0);
         unfinished.add(pending);
         notifyAll();
     }
@@ -88,7 +93,7 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
         for (Header header : headers) {
             byte[] value = header.value();
             if (header.key().equals("varve.deliver.at") && value != null) {
-                String text = new String(value, UTF_8);
+                String text = new String(value, UTF_8).strip();
                 timeMs = text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
             }
         }
@@ -120,20 +125,23 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
 
     /**
      * Passes records to a handler on the calling thread, as a listening worker does, until none is available. Returning
-     * accepts a record, and throwing an exception releases it.
+     * accepts a record, and throwing releases it. An {@link Error} also ends the call.
      *
      * @return the number of deliveries
      */
     public int process(DeliveryHandler<K, V> handler) {
         int deliveries = 0;
-        for (List<MockDelivery> next = acquire(1); !next.isEmpty(); next = acquire(1)) {
+        for (var next = acquire(1, HANDLER_LOCK_MS); !next.isEmpty(); next = acquire(1, HANDLER_LOCK_MS)) {
             MockDelivery delivery = next.get(0);
             deliveries++;
             try {
                 handler.onDelivery(delivery);
                 delivery.settleByDefault(delivery::ack);
-            } catch (Exception e) {
+            } catch (Throwable e) {
                 delivery.settleByDefault(() -> delivery.release(e.toString()));
+                if (e instanceof Error error) {
+                    throw error;
+                }
             }
         }
         return deliveries;
@@ -181,7 +189,7 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
             if (!receiveFailures.isEmpty()) {
                 throw receiveFailures.remove();
             }
-            List<Delivery<K, V>> deliveries = List.copyOf(acquire(max));
+            List<Delivery<K, V>> deliveries = List.copyOf(acquire(max, LOCK_MS));
             long left = TimeUnit.NANOSECONDS.convert(wait) - (System.nanoTime() - start);
             if (!deliveries.isEmpty() || left <= 0) {
                 return deliveries;
@@ -197,7 +205,7 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
         return List.of();
     }
 
-    private synchronized List<MockDelivery> acquire(int max) {
+    private synchronized List<MockDelivery> acquire(int max, long lockMs) {
         if (closed) {
             throw new IllegalStateException("the consumer is closed");
         }
@@ -207,7 +215,7 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
             if (pending.holder == null && pending.dueMs <= advancedMs) {
                 MockDelivery delivery = new MockDelivery(pending);
                 pending.holder = delivery;
-                pending.dueMs = advancedMs + LOCK_MS;
+                pending.dueMs = advancedMs + lockMs;
                 deliveries.add(delivery);
             }
         }
@@ -224,6 +232,7 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
     private final class Pending {
         final ConsumerRecord<K, V> record;
         int failures;
+        boolean isDone;
 
         /** When the delay ends, or the lock if there is a holder. */
         long dueMs;
@@ -252,6 +261,7 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
 
         void finish() {
             holder = null;
+            isDone = true;
             unfinished.remove(this);
         }
     }
@@ -325,18 +335,28 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
                 if (settled != null) {
                     return settled;
                 }
-                CompletableFuture<Void> result = apply(effect);
+                CompletableFuture<Void> result = apply(action, effect);
                 decision = action;
                 settled = action.equals("renew") ? null : result;
                 return result;
             }
         }
 
-        private CompletableFuture<Void> apply(Runnable effect) {
+        private CompletableFuture<Void> apply(String action, Runnable effect) {
             if (!ackFailures.isEmpty()) {
                 return CompletableFuture.failedFuture(ackFailures.remove());
             }
-            if (pending.holder != this) {
+            if (closed) {
+                return CompletableFuture.failedFuture(new VarveException(MockErrors.refusal(
+                        ErrorCode.CANCELLED,
+                        "CLOSED",
+                        "the worker was closed before the acknowledgement was confirmed")));
+            }
+            if (pending.isDone && (action.equals("accept") || action.equals("reject"))) { // Q5
+                return CompletableFuture.completedFuture(null);
+            }
+            boolean isLateAccept = pending.holder == null && action.equals("accept"); // Q8
+            if (pending.holder != this && !isLateAccept) {
                 return CompletableFuture.failedFuture(new InvalidRecordStateException(MockErrors.refusal(
                         ErrorCode.FAILED_PRECONDITION,
                         "INVALID_RECORD_STATE",

@@ -60,13 +60,14 @@ class MockQueueConsumerTest {
     }
 
     @Test
-    void shouldRefuseTheAcknowledgementOfALockThatWasNotRenewed() {
+    void shouldRefuseTheAcknowledgementOfALockThatHasPassedToAnotherDelivery() {
         queue.add("jobs", null, "renewed");
         queue.add("jobs", null, "expired");
         List<Delivery<String, String>> deliveries = queue.receive(2, Duration.ZERO);
         queue.advance(Duration.ofSeconds(20));
         deliveries.get(0).renew();
         queue.advance(Duration.ofSeconds(20));
+        assertThat(queue.receive(2, Duration.ZERO)).hasSize(1);
 
         assertThat(deliveries.get(0).ack())
                 .isCompleted()
@@ -74,6 +75,48 @@ class MockQueueConsumerTest {
         assertThatThrownBy(deliveries.get(0)::release).hasMessageContaining("already settled with accept");
         assertThatThrownBy(deliveries.get(1).ack()::join).hasCauseInstanceOf(InvalidRecordStateException.class);
         assertThat(queue.unfinished()).extracting(ConsumerRecord::value).containsExactly("expired");
+    }
+
+    @Test
+    void shouldTakeALateAcceptOfAWaitingRecordButNoOtherDecisionAndNoneAfterClosing() {
+        List.of("accepted", "rejected", "left").forEach(value -> queue.add("jobs", null, value));
+        List<Delivery<String, String>> deliveries = queue.receive(3, Duration.ZERO);
+        queue.advance(Duration.ofMinutes(1));
+
+        deliveries.get(0).ack().join();
+        assertThatThrownBy(deliveries.get(1).reject("")::join).hasCauseInstanceOf(InvalidRecordStateException.class);
+        queue.close();
+        assertThatThrownBy(deliveries.get(2).ack()::join).hasMessageContaining("was closed");
+
+        assertThat(queue.accepted()).extracting(ConsumerRecord::value).containsExactly("accepted");
+    }
+
+    @Test
+    void shouldRenewTheLockOfASlowHandlerAndReleaseItsRecordAfterAnError() {
+        queue.add("jobs", null, "a");
+
+        assertThatThrownBy(() -> queue.process(delivery -> {
+                    queue.advance(Duration.ofMinutes(10));
+                    assertThat(queue.receive(1, Duration.ZERO)).isEmpty();
+                    throw new NoClassDefFoundError("Mailer");
+                }))
+                .isInstanceOf(NoClassDefFoundError.class);
+
+        assertThat(queue.receive(1, Duration.ZERO))
+                .extracting(Delivery::deliveryCount)
+                .containsExactly(2);
+    }
+
+    @Test
+    void shouldDeliverARecordAfterAdvancingByExactlyItsDelay() {
+        Duration delay = Duration.ofHours(1);
+        for (int i = 0; i < 100; i++) {
+            queue.add(ProducerRecord.of("jobs", "k", "v").deliverAt(Instant.now().plus(delay)));
+        }
+
+        queue.advance(delay);
+
+        assertThat(queue.receive(100, Duration.ZERO)).hasSize(100);
     }
 
     @Test
