@@ -2,15 +2,12 @@
 package io.varve.cli.queue;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
 import io.varve.proto.v1.AlterQueueRequest;
 import io.varve.proto.v1.AlterQueueResponse;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -25,15 +22,7 @@ import picocli.CommandLine.Parameters;
             "  varve queue alter mailers --set queue.max.pending=200000",
             "  varve queue alter mailers --unset queue.max.pending"
         })
-final class QueueAlter implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class QueueAlter extends QueueSubcommand {
     @Parameters(paramLabel = "QUEUE", description = "The name of the queue.")
     private String name = "";
 
@@ -56,7 +45,7 @@ final class QueueAlter implements Callable<Integer> {
     private boolean dryRun;
 
     QueueAlter(Console console) {
-        this.console = console;
+        super(console);
     }
 
     @Override
@@ -70,10 +59,7 @@ final class QueueAlter implements Callable<Integer> {
         if (request.getSetCount() + request.getUnsetCount() == 0) {
             throw CommandFailure.usage("no change is given", "use an option such as --lock 5m, or --set KEY=VALUE");
         }
-        AlterQueueResponse answer;
-        try (QueueCalls calls = new QueueCalls(console, connection)) {
-            answer = calls.ask(queues -> queues.alter(request));
-        }
+        AlterQueueResponse answer = ask(queues -> queues.alter(request));
         if (output.json()) {
             console.println(ProtoJson.of(answer));
         } else {

@@ -2,10 +2,8 @@
 package io.varve.cli.queue;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.CreateQueueRequest;
@@ -14,7 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,15 +31,7 @@ import picocli.CommandLine.Parameters;
             "  varve queue create mailers mails",
             "  varve queue create payouts payments --order key --lock 2m --max-deliveries 10"
         })
-final class QueueCreate implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class QueueCreate extends QueueSubcommand {
     @Parameters(index = "0", paramLabel = "QUEUE", description = "The name of the queue.")
     private String name = "";
 
@@ -71,16 +60,13 @@ final class QueueCreate implements Callable<Integer> {
     private List<String> configs = List.of();
 
     QueueCreate(Console console) {
-        this.console = console;
+        super(console);
     }
 
     @Override
     public Integer call() {
         CreateQueueRequest request = request();
-        CreateQueueResponse answer;
-        try (QueueCalls calls = new QueueCalls(console, connection)) {
-            answer = calls.ask(queues -> queues.create(request));
-        }
+        CreateQueueResponse answer = ask(queues -> queues.create(request));
         if (output.json()) {
             console.println(ProtoJson.of(answer));
             return ExitStatus.OK.code();

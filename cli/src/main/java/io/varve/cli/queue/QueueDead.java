@@ -2,11 +2,9 @@
 package io.varve.cli.queue;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.Units;
 import io.varve.cli.records.DeadLetterListing;
 import io.varve.cli.records.Position;
@@ -18,11 +16,9 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -35,17 +31,9 @@ import picocli.CommandLine.Parameters;
         },
         footerHeading = "%nExamples:%n",
         footer = {"  varve queue dead mailers", "  varve queue dead mailers --since 1h -n 1k -o json"})
-final class QueueDead implements Callable<Integer> {
+final class QueueDead extends QueueSubcommand {
     /** A table is held in memory until its columns are known. */
     private static final long MAX_ROWS = 100_000;
-
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
 
     @Parameters(paramLabel = "QUEUE", description = "The name of the queue.")
     private String name = "";
@@ -69,7 +57,7 @@ final class QueueDead implements Callable<Integer> {
     private long limit;
 
     QueueDead(Console console) {
-        this.console = console;
+        super(console);
     }
 
     @Override
@@ -80,7 +68,7 @@ final class QueueDead implements Callable<Integer> {
                     "add -o json");
         }
         long listed;
-        try (QueueCalls calls = new QueueCalls(console, connection)) {
+        try (QueueCalls calls = connect()) {
             DeadLetterListing.Request request = new DeadLetterListing.Request(
                     name,
                     deadLetterTopic(calls.describe(name)),

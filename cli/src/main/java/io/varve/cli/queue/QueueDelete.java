@@ -2,11 +2,9 @@
 package io.varve.cli.queue;
 
 import io.varve.cli.Confirmation;
-import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ItemFailures;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.DeleteQueueResult;
@@ -14,7 +12,6 @@ import io.varve.proto.v1.DeleteQueuesRequest;
 import io.varve.proto.v1.DeleteQueuesResponse;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,15 +31,7 @@ import picocli.CommandLine.Parameters;
             "  # Keep the queue, but remove a topic from it.",
             "  varve queue delete mailers -t newsletters"
         })
-final class QueueDelete implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class QueueDelete extends QueueSubcommand {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
@@ -56,7 +45,7 @@ final class QueueDelete implements Callable<Integer> {
     private List<String> topics = List.of();
 
     QueueDelete(Console console) {
-        this.console = console;
+        super(console);
     }
 
     @Override
@@ -73,10 +62,7 @@ final class QueueDelete implements Callable<Integer> {
                 .addAllQueues(names)
                 .addAllTopics(topics)
                 .build();
-        DeleteQueuesResponse answer;
-        try (QueueCalls calls = new QueueCalls(console, connection)) {
-            answer = calls.ask(queues -> queues.delete(request));
-        }
+        DeleteQueuesResponse answer = ask(queues -> queues.delete(request));
         ItemFailures failures = new ItemFailures();
         for (DeleteQueueResult result : answer.getResultsList()) {
             if (failures.note(result.hasError(), result.getError()) && !output.json()) {

@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.queue;
 
-import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.WatchOptions;
 import io.varve.proto.v1.DescribeQueuesResponse;
 import io.varve.proto.v1.QueueDescription;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -32,15 +29,7 @@ import picocli.CommandLine.Parameters;
             "  varve queue describe mailers --watch",
             "  varve queue describe mailers --configs"
         })
-final class QueueDescribe implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class QueueDescribe extends QueueSubcommand {
     @Mixin
     private WatchOptions watch = new WatchOptions();
 
@@ -51,12 +40,12 @@ final class QueueDescribe implements Callable<Integer> {
     private boolean configs;
 
     QueueDescribe(Console console) {
-        this.console = console;
+        super(console);
     }
 
     @Override
     public Integer call() {
-        try (QueueCalls calls = new QueueCalls(console, connection)) {
+        try (QueueCalls calls = connect()) {
             return watch.run(console, () -> show(calls.describe(names)));
         }
     }

@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.queue;
 
-import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
 import io.varve.proto.v1.ListQueuesRequest;
 import io.varve.proto.v1.ListQueuesResponse;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
         name = "list",
@@ -19,25 +15,14 @@ import picocli.CommandLine.Mixin;
         description = "List queues with their topics.",
         footerHeading = "%nExamples:%n",
         footer = {"  varve queue list", "  varve queue list -o json"})
-final class QueueList implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class QueueList extends QueueSubcommand {
     QueueList(Console console) {
-        this.console = console;
+        super(console);
     }
 
     @Override
     public Integer call() {
-        ListQueuesResponse answer;
-        try (QueueCalls calls = new QueueCalls(console, connection)) {
-            answer = calls.ask(queues -> queues.list(ListQueuesRequest.getDefaultInstance()));
-        }
+        ListQueuesResponse answer = ask(queues -> queues.list(ListQueuesRequest.getDefaultInstance()));
         console.print(output.json() ? ProtoJson.of(answer) + "\n" : QueueReport.list(answer.getQueuesList()));
         ItemFailures failures = new ItemFailures();
         failures.note(Optional.empty()); // The queues that could be listed were printed.

@@ -2,23 +2,19 @@
 package io.varve.cli.queue;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.Progress;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.Units;
 import io.varve.proto.v1.RedriveRequest;
 import io.varve.proto.v1.RedriveResponse;
 import java.time.Instant;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -36,15 +32,7 @@ import picocli.CommandLine.Parameters;
             "  varve queue redrive mailers --execute",
             "  varve queue redrive mailers --since 1h --to mails --execute"
         })
-final class QueueRedrive implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class QueueRedrive extends QueueSubcommand {
     @Parameters(paramLabel = "QUEUE", description = "The name of the queue.")
     private String name = "";
 
@@ -67,7 +55,7 @@ final class QueueRedrive implements Callable<Integer> {
     private boolean execute;
 
     QueueRedrive(Console console) {
-        this.console = console;
+        super(console);
     }
 
     @Override
@@ -79,7 +67,7 @@ final class QueueRedrive implements Callable<Integer> {
                 .setDryRun(!execute)
                 .build();
         RedriveResponse total;
-        try (QueueCalls calls = new QueueCalls(console, connection)) {
+        try (QueueCalls calls = connect()) {
             total = all(request, step -> calls.ask(queues -> queues.redrive(step)));
         }
         console.print(output.json() ? ProtoJson.of(total) + "\n" : report(total, request));

@@ -2,10 +2,8 @@
 package io.varve.cli.queue;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.PartitionName;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.group.ResetPosition;
@@ -17,9 +15,7 @@ import io.varve.proto.v1.ResetQueueResponse;
 import java.time.Instant;
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -39,15 +35,7 @@ import picocli.CommandLine.Parameters;
             "  # Purge the queue.",
             "  varve queue reset mailers --to end --execute"
         })
-final class QueueReset implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class QueueReset extends QueueSubcommand {
     @Parameters(paramLabel = "QUEUE", description = "The name of the queue.")
     private String name = "";
 
@@ -70,7 +58,7 @@ final class QueueReset implements Callable<Integer> {
     private boolean execute;
 
     QueueReset(Console console) {
-        this.console = console;
+        super(console);
     }
 
     @Override
@@ -83,7 +71,7 @@ final class QueueReset implements Callable<Integer> {
         }
         ResetQueueRequest.Builder request =
                 ResetQueueRequest.newBuilder().setQueue(name).setDryRun(!execute);
-        try (QueueCalls calls = new QueueCalls(console, connection)) {
+        try (QueueCalls calls = connect()) {
             for (PartitionName target : targets.isEmpty() ? topics(calls.describe(name)) : targets) {
                 OffsetReset.Builder one = position.toBuilder().setTopic(target.topic());
                 target.partition().ifPresent(one::setPartition);
