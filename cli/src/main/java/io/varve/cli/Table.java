@@ -39,6 +39,19 @@ public final class Table {
         return text.isEmpty() ? "-" : text;
     }
 
+    /** Returns a text that others have chosen, with escapes for the characters that a terminal would act on. */
+    public static String printable(String text) {
+        StringBuilder plain = new StringBuilder();
+        text.codePoints().forEach(c -> {
+            if (Character.isISOControl(c) || Character.getType(c) == Character.FORMAT) {
+                plain.append(c == '\n' ? "\\n" : c == '\t' ? "\\t" : "\\" + "u%04x".formatted(c));
+            } else {
+                plain.appendCodePoint(c);
+            }
+        });
+        return plain.toString();
+    }
+
     private void add(List<String> cells) {
         if (cells.size() != widths.length) {
             throw new IllegalArgumentException(cells.size() + " cells for " + widths.length + " columns");

@@ -81,6 +81,15 @@ public final class Units {
         }
     }
 
+    /** Reads a time of an option as milliseconds. It needs its unit, and must be a whole number that fits. */
+    public static final class Millis implements ITypeConverter<Long> {
+        @Override
+        public Long convert(String value) {
+            read(value, Quantities::duration);
+            return read(value, Quantities::millis);
+        }
+    }
+
     private static <T> T read(String value, Function<String, T> reading) {
         try {
             return reading.apply(value);

@@ -23,6 +23,13 @@ class QueueUsageTest {
             consume t --queue q -f %]                         | cannot be combined with --queue
             consume t --queue q --exec true -f %v             | --format cannot be combined with --exec
             consume t --queue q --exec true -o jsonl          | --output cannot be combined with --exec
+            consume t --queue q --exec (true                  | the shell cannot parse the command of --exec
+            produce t v --delay 99999999999999d               | at most 36500d, not 99999999999999d
+            produce t v --deliver-at 1930-01-31               | must be in 1970 or later
+            queue alter q --lock 30                           | '30' is not a time
+            queue alter q --backoff 500us                     | a whole number of milliseconds
+            queue alter q --lock 99999999999999d              | a whole number of milliseconds
+            queue redrive q --since 2999-01-31 --execute      | is in the future
             produce t v --delay 10                            | '10' is not a time
             produce t v --delay 1m --deliver-at 2030-01-31    | --delay cannot be combined with --deliver-at
             produce t v --deliver-at 10m                      | use --delay 10m

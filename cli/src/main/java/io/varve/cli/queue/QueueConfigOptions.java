@@ -3,7 +3,6 @@ package io.varve.cli.queue;
 
 import io.varve.cli.Units;
 import io.varve.cli.config.ConfigChangeRequest;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -18,10 +17,10 @@ final class QueueConfigOptions {
     @Option(
             names = "--lock",
             paramLabel = "TIME",
-            converter = Units.Time.class,
+            converter = Units.Millis.class,
             description = "How long a worker may hold a record without renewing its lock"
                     + " (share.record.lock.duration.ms).")
-    private @Nullable Duration lock;
+    private @Nullable Long lock;
 
     @Option(
             names = "--max-deliveries",
@@ -32,17 +31,17 @@ final class QueueConfigOptions {
     @Option(
             names = "--backoff",
             paramLabel = "TIME",
-            converter = Units.Time.class,
+            converter = Units.Millis.class,
             description = "The delay after a record's first failure, which doubles with each further one"
                     + " (queue.backoff.ms).")
-    private @Nullable Duration backoff;
+    private @Nullable Long backoff;
 
     @Option(
             names = "--max-backoff",
             paramLabel = "TIME",
-            converter = Units.Time.class,
+            converter = Units.Millis.class,
             description = "The longest delay after a failure (queue.backoff.max.ms).")
-    private @Nullable Duration maxBackoff;
+    private @Nullable Long maxBackoff;
 
     @Option(
             names = "--order",
@@ -75,7 +74,7 @@ final class QueueConfigOptions {
 
     private static void add(List<String> assignments, String name, @Nullable Object value) {
         if (value != null) {
-            assignments.add(name + "=" + (value instanceof Duration time ? (Object) time.toMillis() : value));
+            assignments.add(name + "=" + value);
         }
     }
 }

@@ -107,7 +107,9 @@ final class QueueDead extends QueueSubcommand {
             throw new CommandFailure(
                     ExitStatus.CONFLICT,
                     "NO_DEAD_LETTER_TOPIC",
-                    "queue " + AclWords.shell(name) + " has no dead-letter topic, so it discards dead records",
+                    // A node leaves out the name of a topic that the caller may not describe.
+                    "queue " + AclWords.shell(name)
+                            + " has no dead-letter topic and discards dead records, or you may not describe that topic",
                     "set one with varve queue alter " + AclWords.shell(name) + " --dead-letter-topic TOPIC");
         }
         return queue.getDeadLetterTopic();

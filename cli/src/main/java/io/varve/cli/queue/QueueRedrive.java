@@ -62,7 +62,7 @@ final class QueueRedrive extends QueueSubcommand {
     public Integer call() {
         RedriveRequest request = RedriveRequest.newBuilder()
                 .setQueue(name)
-                .setSinceMs(since == null ? 0 : Math.max(0, since.toEpochMilli()))
+                .setSinceMs(since == null ? 0 : since.toEpochMilli())
                 .setToTopic(to)
                 .setDryRun(!execute)
                 .build();

@@ -114,7 +114,8 @@ final class QueueReport {
                 text.append(name(partition) + " is stalled: " + stall + ".\n");
             }
             if (partition.hasError()) {
-                text.append(name(partition) + ": " + partition.getError().getMessage() + "\n");
+                String message = Table.printable(partition.getError().getMessage());
+                text.append(name(partition) + ": " + message + "\n");
             }
         }
         long discarded = sum(partitions, partition -> partition.getTotals().getDiscarded());

@@ -242,7 +242,7 @@ public final class ConsumeCommand implements Callable<Integer> {
         return ExitStatus.OK.code();
     }
 
-    private void checkOptions() {
+    private void checkOptions() throws InterruptedException {
         queue.check(
                 Objects.requireNonNull(spec).commandLine().getParseResult().matchedOptions().stream()
                         .map(OptionSpec::longestName)

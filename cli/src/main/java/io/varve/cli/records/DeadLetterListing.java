@@ -121,18 +121,10 @@ public final class DeadLetterListing {
         return bytes == null ? "" : new String(bytes, StandardCharsets.UTF_8);
     }
 
-    /** Producers and workers choose these bytes, so characters that a terminal would act on are shown as escapes. */
     private static String cell(byte @Nullable [] bytes, int maxCharacters) {
         String text = text(bytes);
-        StringBuilder cell = new StringBuilder();
-        text.codePoints().limit(maxCharacters).forEach(c -> {
-            if (Character.isISOControl(c) || Character.getType(c) == Character.FORMAT) {
-                cell.append(c == '\n' ? "\\n" : c == '\t' ? "\\t" : "\\" + "u%04x".formatted(c));
-            } else {
-                cell.appendCodePoint(c);
-            }
-        });
         boolean isCut = text.codePointCount(0, text.length()) > maxCharacters;
-        return Table.orDash(cell + (isCut ? "..." : ""));
+        String shown = isCut ? text.substring(0, text.offsetByCodePoints(0, maxCharacters)) + "..." : text;
+        return Table.orDash(Table.printable(shown));
     }
 }

@@ -11,6 +11,8 @@ import picocli.CommandLine.Option;
 
 /** The options of {@code produce} that postpone the delivery by queues. Confined to the thread of the command. */
 final class DelayOptions {
+    private static final Duration MAX_DELAY = Duration.ofDays(36_500);
+
     @Option(
             names = "--delay",
             paramLabel = "TIME",
@@ -32,6 +34,11 @@ final class DelayOptions {
         if (after != null && deliverAt != null) {
             throw CommandFailure.usage("--delay cannot be combined with --deliver-at", "omit one of them");
         }
+        if (after != null && after.compareTo(MAX_DELAY) > 0) {
+            throw CommandFailure.usage(
+                    "--delay must be at most " + MAX_DELAY.toDays() + "d, not " + after.toDays() + "d",
+                    "check its unit");
+        }
         if (after != null) {
             return () -> Instant.now().plus(after);
         }
@@ -43,6 +50,11 @@ final class DelayOptions {
                         "'" + deliverAt
                                 + "' is not a date: write 2026-01-31T12:00:00Z, 2026-01-31 (UTC) or a Unix time",
                         "for a time from now, use --delay 10m"));
+        if (at.isBefore(Instant.EPOCH)) {
+            throw CommandFailure.usage(
+                    "--deliver-at must be in 1970 or later, not " + at,
+                    "omit it to have the records delivered at once");
+        }
         return () -> at;
     }
 }

@@ -3,6 +3,7 @@ package io.varve.cli.records;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
 import io.varve.cli.Interruption;
 import io.varve.cli.records.QueueWork.Decision;
 import io.varve.client.Delivery;
@@ -10,6 +11,8 @@ import io.varve.client.DeliveryHandler;
 import io.varve.client.Subscription;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,6 +26,9 @@ final class QueueExec {
     static final int REJECTING_EXIT_CODE = 65;
 
     private static final long POLL_MILLIS = 250;
+
+    /** One record can make its command break a pipe, but this many in a row mean that the output has no reader. */
+    private static final int BROKEN_PIPES_MAX = 3;
 
     /** How long running commands may continue after a signal. */
     private static final Duration GRACE = Duration.ofSeconds(10);
@@ -40,6 +46,7 @@ final class QueueExec {
     private final AtomicLong started = new AtomicLong();
     private final AtomicLong finished = new AtomicLong();
     private final AtomicBoolean hasRun = new AtomicBoolean();
+    private final Set<String> brokenPipes = ConcurrentHashMap.newKeySet();
     private final CountDownLatch stop = new CountDownLatch(1);
     private final CountDownLatch paused = new CountDownLatch(1);
     private volatile @Nullable CommandFailure unusable; // volatile: set by a handler thread
@@ -64,7 +71,6 @@ final class QueueExec {
                     paused.countDown();
                     awaitCommands(subscription);
                 }
-                work.awaitConfirmations();
             }
             subscription.ended().join();
             work.report();
@@ -101,7 +107,9 @@ final class QueueExec {
     private void handle(Delivery<byte[], byte[]> delivery) throws InterruptedException {
         started.incrementAndGet();
         try {
-            settle(delivery, command.run(work.queue(), delivery));
+            int exitCode = command.run(work.queue(), delivery);
+            settle(delivery, exitCode);
+            stopIfUnusable(delivery, exitCode);
         } catch (IOException e) {
             release(delivery, "the command could not be started: " + e.getMessage());
         } finally {
@@ -123,7 +131,20 @@ final class QueueExec {
         } else {
             release(delivery, reason);
         }
-        // A mistyped command would otherwise use up the deliveries of every record in the queue.
+    }
+
+    /** A mistyped command or a closed output would otherwise use up the deliveries of every record in the queue. */
+    private void stopIfUnusable(Delivery<byte[], byte[]> delivery, int exitCode) {
+        if (exitCode != RecordProcess.BROKEN_PIPE_EXIT_CODE) {
+            brokenPipes.clear();
+        } else if (brokenPipes.add(QueueWork.name(delivery.record())) && brokenPipes.size() >= BROKEN_PIPES_MAX) {
+            unusable = new CommandFailure(
+                    ExitStatus.FAILURE,
+                    "IO_ERROR",
+                    "the command of --exec wrote to a closed pipe for " + BROKEN_PIPES_MAX + " records in a row",
+                    "keep reading its output, or use -n to take only some records");
+            stop.countDown();
+        }
         if (!RecordProcess.isShellFailure(exitCode)) {
             hasRun.set(true);
         } else if (!hasRun.get()) {

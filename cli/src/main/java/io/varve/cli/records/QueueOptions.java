@@ -10,6 +10,7 @@ import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.DescribeQueuesRequest;
 import io.varve.proto.v1.QueueDescription;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
@@ -19,6 +20,9 @@ import picocli.CommandLine.Option;
 /** The options that make {@code consume} a worker of a queue. Confined to the thread of the command. */
 final class QueueOptions {
     private static final int MAX_CONCURRENCY = 1_000;
+
+    /** For this long a lock is renewed while a command runs, or while a slow reader blocks the output. */
+    private static final Duration RENEWAL = Duration.ofMinutes(15);
 
     @Option(
             names = "--queue",
@@ -49,7 +53,7 @@ final class QueueOptions {
     }
 
     /** @param given the longest names of all options on the command line */
-    void check(List<String> given, @Nullable String format) {
+    void check(List<String> given, @Nullable String format) throws InterruptedException {
         if (exec != null && queue == null) {
             throw CommandFailure.usage("--exec needs a queue, which retries the records that fail", "add --queue NAME");
         }
@@ -72,6 +76,9 @@ final class QueueOptions {
             throw CommandFailure.usage(
                     "the format fields %[ %] and %| cannot be combined with --queue",
                     "varve queue describe shows the offsets of a queue");
+        }
+        if (exec != null) {
+            new RecordProcess(exec).check();
         }
     }
 
@@ -108,8 +115,9 @@ final class QueueOptions {
                 ? () -> false
                 : new QueueEnd(
                         console, topics, () -> describe(client, name), connection.timeout(console), System::nanoTime);
-        QueueWork work = new QueueWork(console, name, topics, request.limit(), isFinished);
-        QueueConsumerBuilder<byte[], byte[]> worker = client.queueConsumer().group(name);
+        QueueWork work = new QueueWork(console, name, request.limit(), isFinished);
+        QueueConsumerBuilder<byte[], byte[]> worker =
+                client.queueConsumer().group(name).maxProcessingTime(RENEWAL);
         if (exec != null || request.limit() < Long.MAX_VALUE) {
             worker.prefetchRecords(0);
         }

@@ -43,8 +43,8 @@ final class QueuePrinting {
                 }
                 printer.end();
                 console.out().flush();
-                work.awaitConfirmations();
             } catch (IOException e) {
+                work.report(); // A reader that has left may have dropped accepted records.
                 throw new Console.OutputClosed(e);
             }
             printer.notice().ifPresent(notice -> console.err().println("note: " + notice));

@@ -27,7 +27,6 @@ final class QueueWork {
 
     private final Console console;
     private final String queue;
-    private final List<String> topics;
     private final long limit;
     private final BooleanSupplier isFinished;
 
@@ -37,20 +36,15 @@ final class QueueWork {
     private @Nullable CommandFailure firstFailure; // guarded by this
 
     /** @param isFinished is asked whenever the worker is idle, and may throw to give up */
-    QueueWork(Console console, String queue, List<String> topics, long limit, BooleanSupplier isFinished) {
+    QueueWork(Console console, String queue, long limit, BooleanSupplier isFinished) {
         this.console = console;
         this.queue = queue;
-        this.topics = List.copyOf(topics);
         this.limit = limit;
         this.isFinished = isFinished;
     }
 
     String queue() {
         return queue;
-    }
-
-    List<String> topics() {
-        return topics;
     }
 
     long limit() {
@@ -88,15 +82,11 @@ final class QueueWork {
         notifyAll();
     }
 
-    /** Waits for all confirmations, each of which the client's request timeout bounds. */
-    synchronized void awaitConfirmations() throws InterruptedException {
+    /** Waits for the outcomes, which the client's request timeout bounds, prints the counts, and throws if one has failed. */
+    synchronized void report() throws InterruptedException {
         while (inFlight > 0) {
             wait();
         }
-    }
-
-    /** Prints the counts, and throws if a decision was not confirmed. */
-    synchronized void report() {
         List<String> counts = new ArrayList<>();
         for (Decision decision : Decision.values()) {
             long count = confirmed.getOrDefault(decision, 0L);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import io.varve.cli.CommandFailure;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Delivery;
 import java.io.IOException;
@@ -17,7 +18,14 @@ import java.util.concurrent.ConcurrentHashMap;
  * command line. It shares the output streams of this process. Thread-safe.
  */
 final class RecordProcess {
+    /** How a shell reports a program that SIGPIPE has ended. */
+    static final int BROKEN_PIPE_EXIT_CODE = 141;
+
+    private static final String SHELL = "/bin/sh";
     private static final String PREFIX = "VARVE_RECORD_";
+
+    /** Linux starts no program with a variable of more than 128 KiB. */
+    private static final int MAX_KEY_BYTES = 64 << 10;
 
     private final String command;
     private final Set<Process> running = ConcurrentHashMap.newKeySet();
@@ -31,9 +39,28 @@ final class RecordProcess {
         return exitCode == 126 || exitCode == 127;
     }
 
+    /** Has the shell parse the command without running it, because a syntax error would fail every record. */
+    void check() throws InterruptedException {
+        try {
+            // The command goes to standard input, because older versions of dash run that of -c in spite of -n.
+            Process shell =
+                    new ProcessBuilder(SHELL, "-n").redirectErrorStream(true).start();
+            feed(shell, command.getBytes(StandardCharsets.UTF_8));
+            String complaint = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            if (shell.waitFor() != 0) {
+                throw CommandFailure.usage(
+                        "the shell cannot parse the command of --exec: " + complaint.strip(),
+                        "write it for " + SHELL + ", or put it into a script");
+            }
+        } catch (IOException e) {
+            throw CommandFailure.usage(
+                    "--exec cannot start a shell: " + e.getMessage(), "run the worker where " + SHELL + " exists");
+        }
+    }
+
     /** Returns the exit code. */
     int run(String queue, Delivery<byte[], byte[]> delivery) throws IOException, InterruptedException {
-        ProcessBuilder builder = new ProcessBuilder("/bin/sh", "-c", command)
+        ProcessBuilder builder = new ProcessBuilder(SHELL, "-c", command)
                 .redirectOutput(ProcessBuilder.Redirect.INHERIT)
                 .redirectError(ProcessBuilder.Redirect.INHERIT);
         describe(queue, delivery, builder.environment());
@@ -41,15 +68,19 @@ final class RecordProcess {
         running.add(process);
         try {
             byte[] value = delivery.record().value();
-            try (OutputStream in = process.getOutputStream()) {
-                in.write(value == null ? new byte[0] : value);
-            } catch (IOException e) {
-                // A command need not read its input; its exit code decides.
-            }
+            feed(process, value == null ? new byte[0] : value);
             return process.waitFor();
         } finally {
             running.remove(process);
             terminate(process);
+        }
+    }
+
+    private static void feed(Process process, byte[] input) {
+        try (OutputStream in = process.getOutputStream()) {
+            in.write(input);
+        } catch (IOException e) {
+            // A process need not read its input; its exit code decides.
         }
     }
 
@@ -78,7 +109,7 @@ final class RecordProcess {
         environment.put(PREFIX + "TIMESTAMP", Long.toString(record.timestampMs()));
         environment.put(PREFIX + "DELIVERY_COUNT", Integer.toString(delivery.deliveryCount()));
         byte[] key = record.key();
-        if (key != null) {
+        if (key != null && key.length <= MAX_KEY_BYTES) {
             environment.put(PREFIX + "KEY_BASE64", Base64.getEncoder().encodeToString(key));
             String text = new String(key, StandardCharsets.UTF_8);
             if (text.indexOf('\0') < 0 && Arrays.equals(key, text.getBytes(StandardCharsets.UTF_8))) {

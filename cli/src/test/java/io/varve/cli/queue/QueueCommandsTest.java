@@ -89,12 +89,13 @@ class QueueCommandsTest {
     @Test
     void shouldNotLetTheNameOfAQueueControlTheTerminal() {
         String name = "q\u001b[2J";
+        QueueDescription.Builder failing = QueueDescription.newBuilder().setQueue(name);
+        failing.addPartitionsBuilder().getErrorBuilder().setMessage("queue " + name + " cannot store its state");
 
         assertThat(List.of(
                         QueueReport.list(
                                 List.of(QueueListing.newBuilder().setQueue(name).build())),
-                        QueueReport.describe(
-                                QueueDescription.newBuilder().setQueue(name).build())))
+                        QueueReport.describe(failing.build())))
                 .allSatisfy(text -> assertThat(text).contains("$'q\\u001b[2J'").doesNotContain("\u001b"));
     }
 

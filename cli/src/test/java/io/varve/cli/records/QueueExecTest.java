@@ -69,6 +69,33 @@ class QueueExecTest {
     }
 
     @Test
+    void shouldStopWhenSeveralCommandsInARowFindTheirOutputClosed() {
+        List<FakeDelivery> all = FakeDelivery.of("141", "141", "0", "141", "141", "141", "0");
+
+        assertThatThrownBy(() -> run("exit $(cat)", all, Long.MAX_VALUE, 1))
+                .hasMessageContaining("wrote to a closed pipe for 3 records in a row");
+
+        assertThat(FakeDelivery.decisions(all))
+                .endsWith("release: the command exited with code 141", "none")
+                .containsOnlyOnce("accept");
+    }
+
+    @Test
+    void shouldRunTheCommandWithoutAKeyThatIsTooLargeForTheEnvironment() throws Exception {
+        FakeDelivery large = new FakeDelivery(7, new byte[200_000], "", CompletableFuture.allOf());
+
+        assertThat(new RecordProcess("test -z \"$VARVE_RECORD_KEY_BASE64\"").run("mailers", large))
+                .isZero();
+    }
+
+    @Test
+    void shouldCheckACommandWithoutRunningIt(@TempDir Path directory) throws InterruptedException {
+        new RecordProcess("touch " + directory.resolve("ran")).check();
+
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
     void shouldPassARecordAsDataAndNeverAsPartOfTheCommand(@TempDir Path directory) throws Exception {
         Path file = directory.resolve("seen");
         RecordProcess command = new RecordProcess("{ env | grep ^VARVE_RECORD_ | LC_ALL=C sort; cat; } > " + file);
@@ -107,11 +134,7 @@ class QueueExecTest {
                 "",
                 Map.of());
         QueueWork work = new QueueWork(
-                console,
-                "mailers",
-                List.of("mails"),
-                limit,
-                () -> !FakeDelivery.decisions(all).contains("none"));
+                console, "mailers", limit, () -> !FakeDelivery.decisions(all).contains("none"));
         new QueueExec(console, new RecordProcess(command), work, concurrency)
                 .run((threads, handler) -> new Threads(all, threads, handler));
     }

@@ -56,6 +56,7 @@ class QueuePrintingTest {
         assertThatThrownBy(() -> print(all, Long.MAX_VALUE, full)).isInstanceOf(Console.OutputClosed.class);
 
         assertThat(FakeDelivery.decisions(all)).containsOnly("none");
+        assertThat(err.toString(StandardCharsets.UTF_8)).isEqualTo("queue mailers: 0 accepted\n");
     }
 
     @Test
@@ -78,7 +79,7 @@ class QueuePrintingTest {
         queue.addAll(deliveries);
         Console console = new Console(
                 InputStream.nullInputStream(), to, new PrintStream(err, true, StandardCharsets.UTF_8), "", Map.of());
-        QueueWork work = new QueueWork(console, "mailers", List.of("mails"), limit, queue::isEmpty);
+        QueueWork work = new QueueWork(console, "mailers", limit, queue::isEmpty);
         new QueuePrinting(console, RecordPrinter.formatted(RecordFormat.parse("%v %c\\n"), to), work)
                 .run(new QueueConsumer<>() {
                     @Override
