@@ -61,7 +61,7 @@ final class ReplicaSurvey {
         int recommended() {
             return silent().isPresent()
                     ? 0
-                    : reports().stream()
+                    : NodeReport.comparable(partition, reports()).stream()
                             .reduce((a, b) -> b.report().hasMoreThan(a.report()) ? b : a)
                             .map(NodeReport::nodeId)
                             .orElse(0);

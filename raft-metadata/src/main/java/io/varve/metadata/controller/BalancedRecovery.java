@@ -181,7 +181,8 @@ final class BalancedRecovery {
                 }
             }
         }
-        var best = reports.stream().reduce((a, b) -> b.report().hasMoreThan(a.report()) ? b : a);
+        var compared = NodeReport.comparable(p, reports);
+        var best = compared.stream().reduce((a, b) -> b.report().hasMoreThan(a.report()) ? b : a);
         // An empty log may be a replaced disk; and without any of the last members only the sight of all others is
         // enough.
         if (!complete
@@ -192,7 +193,7 @@ final class BalancedRecovery {
             return Optional.empty();
         }
         return Optional.of(new UncleanChoice(
-                new BrokerRef(best.get().nodeId(), best.get().brokerEpoch()), p.partitionEpoch(), reports));
+                new BrokerRef(best.get().nodeId(), best.get().brokerEpoch()), p.partitionEpoch(), compared));
     }
 
     /** Whether its answer is worth waiting for: it was not asked in vain for long. */

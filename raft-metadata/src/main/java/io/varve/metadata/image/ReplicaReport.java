@@ -4,7 +4,7 @@ package io.varve.metadata.image;
 /**
  * What a replica that leads nobody has of its partition (P31). *Immutable.*
  *
- * @param lastEpoch leader epoch of its last batch, 0 for an empty log
+ * @param lastEpoch leader epoch of its last batch, 0 for a new log and for one that was reset and has had no append since
  * @param highWatermarkCheckpoint exclusive; as it was stored last
  */
 public record ReplicaReport(int lastEpoch, long logEndOffset, long highWatermarkCheckpoint) {

@@ -7,6 +7,7 @@ import io.varve.metadata.BrokerHeartbeat;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.image.NodeReport;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.ReplicaReport;
 import io.varve.metadata.machine.World;
@@ -120,6 +121,45 @@ class HandOverTest extends ControllerOverLog {
         report(3, 3, 900, 0);
         report(2, 4, 5, 0);
         assertThat(partitions().get(0).leader()).isEqualTo(2);
+    }
+
+    private void askLastMembers() {
+        lead(1);
+        heartbeat(2);
+        applyAll();
+        pass(500, 1, 2, 3, 4);
+    }
+
+    @Test
+    void shouldPreferLogThatWasResetToOneThatEndsBelowIt() {
+        loseEverybody(Map.of());
+        askLastMembers();
+        report(2, 1, 116, 116);
+        report(3, 0, 121, 121);
+        assertThat(partitions().get(0).leader()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldPreferRecordsToLogThatWasResetToTheirEnd() {
+        loseEverybody(Map.of());
+        askLastMembers();
+        report(2, 0, 121, 121);
+        report(3, 1, 121, 116);
+        assertThat(partitions().get(0).leader()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldPreferRecordsSinceAnUncleanElectionToLogThatWasReset() {
+        loseEverybody(Map.of());
+        askLastMembers();
+        report(2, 1, 100, 100);
+        report(3, 1, 90, 90);
+        var p = partitions().get(0);
+        var reports = List.of(
+                new NodeReport(1, 1, new ReplicaReport(0, 121, 121)),
+                new NodeReport(2, 2, new ReplicaReport(p.lastUncleanEpoch(), 116, 116)));
+        assertThat(p.lastUncleanEpoch()).isPositive();
+        assertThat(NodeReport.comparable(p, reports)).isEqualTo(reports);
     }
 
     @Test

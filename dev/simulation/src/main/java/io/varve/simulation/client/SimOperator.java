@@ -21,12 +21,14 @@ import io.varve.metadata.command.CommandBody.UncleanChoice;
 import io.varve.metadata.command.CommandBody.UnregisterBroker;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.NodeReport;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
+import io.varve.metadata.image.ReplicaReport;
 import io.varve.metadata.image.TopicImage;
-import io.varve.simulation.client.OperatorView.Standing;
 import io.varve.storage.Durability;
 import io.varve.storage.LogId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -155,21 +157,23 @@ public final class SimOperator {
             return;
         }
         PartitionImage partition = found.get();
-        int best = 0;
-        Standing furthest = null;
+        List<NodeReport> reports = new ArrayList<>();
         for (int node : partition.replicas()) {
-            Standing standing = image.isEligible(node) ? view.standing(node, id) : null;
+            ReplicaReport report = image.isEligible(node) ? view.report(node, id) : null;
             boolean damaged = image.broker(node)
                     .filter(b -> b.isDamaged(new ReplicaId(id.topicId(), id.partition())))
                     .isPresent();
-            if (standing == null && !damaged && partition.lastKnownElr().contains(node)) {
+            if (report == null && !damaged && partition.lastKnownElr().contains(node)) {
                 return;
             }
-            if (standing != null && (furthest == null || standing.compareTo(furthest) > 0)) {
-                best = node;
-                furthest = standing;
+            if (report != null) {
+                reports.add(new NodeReport(node, 0, report));
             }
         }
+        int best = NodeReport.comparable(partition, reports).stream()
+                .reduce((a, b) -> b.report().hasMoreThan(a.report()) ? b : a)
+                .map(NodeReport::nodeId)
+                .orElse(0);
         Optional<BrokerImage> chosen = image.broker(best);
         if (chosen.isPresent()) {
             UncleanChoice choice =

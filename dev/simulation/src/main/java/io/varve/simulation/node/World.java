@@ -4,6 +4,7 @@ package io.varve.simulation.node;
 import io.varve.metadata.VoterSet;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.ReplicaReport;
 import io.varve.metadata.image.TopicImage;
 import io.varve.simulation.check.Checker;
 import io.varve.simulation.check.ReplicaView;
@@ -139,18 +140,14 @@ public final class World implements FaultTarget {
             }
 
             @Override
-            public @Nullable Standing standing(int node, LogId id) {
+            public @Nullable ReplicaReport report(int node, LogId id) {
                 ReplicaView replica = views.replica(node, id);
                 if (replica == null || !replica.isSound()) {
                     return null;
                 }
-                int lastEpoch = 0;
-                for (EpochEntry entry : replica.epochChain()) {
-                    if (entry.startOffset() < replica.writtenEndOffset()) {
-                        lastEpoch = entry.leaderEpoch();
-                    }
-                }
-                return new Standing(lastEpoch, replica.writtenEndOffset());
+                long end = replica.writtenEndOffset();
+                return new ReplicaReport(
+                        EpochEntry.epochAt(replica.epochChain(), end - 1), end, replica.highWatermark());
             }
         };
     }

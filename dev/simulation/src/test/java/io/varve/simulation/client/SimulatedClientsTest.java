@@ -4,6 +4,7 @@ package io.varve.simulation.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.ReplicaReport;
 import io.varve.replication.AckLevel;
 import io.varve.simulation.check.BatchSeen;
 import io.varve.simulation.check.ClientEvents;
@@ -114,7 +115,7 @@ class SimulatedClientsTest {
         }
 
         @Override
-        public @Nullable Standing standing(int node, LogId id) {
+        public @Nullable ReplicaReport report(int node, LogId id) {
             return null;
         }
     }
