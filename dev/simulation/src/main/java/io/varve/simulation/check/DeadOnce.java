@@ -11,7 +11,7 @@ final class DeadOnce extends QueueInvariant {
     void stored(QueueHistory history, QueueHistory.State before, QueueHistory.State after) {
         for (long offset : after.unfinished().keySet()) {
             QueueTruth.Stored record =
-                    after.isDead(offset) && !before.isDead(offset) ? truth.record(history.log, offset) : null;
+                    after.isDead(offset) && history.everDead.add(offset) ? truth.record(history.log, offset) : null;
             if (record != null && !history.mayBeDead(offset, record.batchId())) {
                 fail(history, offset, "is dead, although it was not rejected and is below the delivery limit");
             }
@@ -21,7 +21,12 @@ final class DeadOnce extends QueueInvariant {
     /** A dead letter is committed. */
     void copied(QueueHistory history, long offset) {
         int copies = history.copies.merge(offset, 1, Integer::sum);
-        if (copies > 1 && !truth.isExempt(history) && !truth.areCopiesLost(history)) {
+        if (truth.isExempt(history)) {
+            return;
+        }
+        if (!history.everDead.contains(offset)) { // Q12
+            fail(history, offset, "has a dead letter, but was never stored as dead");
+        } else if (copies > 1 && !truth.areCopiesLost(history)) {
             fail(history, offset, "has " + copies + " dead letters");
         }
     }

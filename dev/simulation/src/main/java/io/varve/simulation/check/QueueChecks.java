@@ -137,6 +137,10 @@ final class QueueChecks implements QueueEvents {
         if (before == null || truth.isExempt(history)) {
             return;
         }
+        if (head.getLeaderEpoch() > before.head().getLeaderEpoch()) {
+            truth.count("leader changes", 1);
+            truth.count("leader changes with stored locks", after.hasLocks() ? 1 : 0);
+        }
         invariants.forEach(invariant -> invariant.stored(history, before, after));
         LongStream.concat(
                         before.unfinished().keySet().stream().mapToLong(Long::longValue),
@@ -213,11 +217,25 @@ final class QueueChecks implements QueueEvents {
         QueueHistory history = truth.history(handout.partition());
         Terms terms = Objects.requireNonNull(grants.get(new Granted(handout.partition(), handout.receipt())));
         for (QueueInvariant.Acquisition one : acquisitions(handout, terms)) {
-            truth.count("deliveries", 1);
+            countDelivery(history, one);
             if (!truth.isExempt(history)) {
                 holders.given(history, one, session);
             }
             check(history, (invariant, state) -> invariant.delivered(history, state, one));
+        }
+    }
+
+    private void countDelivery(QueueHistory history, QueueInvariant.Acquisition delivery) {
+        QueueSettings.Mode mode = history.settings.mode();
+        QueueTruth.Stored record = mode.hasDelays() ? truth.record(history.log, delivery.offset()) : null;
+        truth.count("deliveries", 1);
+        if (delivery.deliveryCount() > 1) {
+            truth.count("deliveries after a failure", 1);
+        } else if (record != null && record.dueMillis() > 0) {
+            truth.count("deliveries with a due time", 1);
+        }
+        if (mode.isOrdered()) {
+            truth.count("deliveries in key order", 1);
         }
     }
 

@@ -9,8 +9,10 @@ import io.varve.queue.core.QueuePartition;
 import io.varve.queue.core.QueueSettings;
 import io.varve.storage.LogId;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +50,10 @@ final class QueueHistory {
             return isDone(offset) || isDead(offset);
         }
 
+        boolean hasLocks() {
+            return unfinished.values().stream().anyMatch(run -> run.getState() == StoredState.STORED_STATE_ACQUIRED);
+        }
+
         int failures(long offset) {
             StoredRun run = unfinished.get(offset);
             return run == null ? 0 : run.getFailures();
@@ -60,6 +66,9 @@ final class QueueHistory {
 
     /** The number of committed dead letters, by offset. */
     final Map<Long, Integer> copies = new HashMap<>();
+
+    /** The offsets that a committed state has listed as dead. */
+    final Set<Long> everDead = new HashSet<>();
 
     /** The end offset of the first head. */
     long startOffset;

@@ -71,6 +71,8 @@ final class QueueVisit implements WorkerSession.Client {
                     ifConfirmed.get(i).run();
                 }
             }
+            int confirmed = ifConfirmed.size() - errors.size();
+            queues.events().count("acknowledgements by " + (request.byHolder() ? "holder" : "receipt"), confirmed);
             queues.events().count("acknowledgements refused", errors.size());
             reply.accept(errors.values().stream().anyMatch(Error::getRetriable));
         });

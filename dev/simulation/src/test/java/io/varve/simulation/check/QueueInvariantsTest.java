@@ -162,6 +162,15 @@ class QueueInvariantsTest {
     }
 
     @Test
+    void shouldSeeADeadLetterOfARecordThatIsNotStoredAsDead() {
+        open(QueueSettings.Mode.PLAIN);
+        acknowledge(0, Ack.Action.REJECT, deliver(0, 1));
+        store(run(0), run(1));
+        copy(0);
+        assertThat(cluster.fired()).containsExactly("I43");
+    }
+
+    @Test
     void shouldSeeARecordOvertakeItsKey() {
         open(ORDERED);
         store(run(0), locked(1));
