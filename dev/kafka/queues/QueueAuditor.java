@@ -128,7 +128,7 @@ final class QueueAuditor {
                 journals.add(journal);
             }
             Path log = Path.of(journal + ".log");
-            List<String> command = new ArrayList<>(List.of("java", "-Xmx192m", "-XX:+UseSerialGC"));
+            List<String> command = new ArrayList<>(List.of("nice", "java", "-Xmx192m", "-XX:+UseSerialGC"));
             command.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
             command.addAll(List.of("Workers", bootstrap, servers, journal.toString()));
             Process workers = new ProcessBuilder(command)

@@ -25,8 +25,16 @@ final class Workers {
     private static final int RECORDS = 100;
     private static final Duration WAIT = Duration.ofSeconds(1);
 
-    /** The native consumer keeps a record that arrives between two calls for one second. */
+    /** The native consumer keeps a record that arrives between two calls for one second. Kafka's gets the same margin. */
     private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /**
+     * Kafka's consumer spins inside poll while its coordinator is down (KAFKA-20253), and 25 of them would starve the
+     * nodes. It therefore polls briefly, and rests after a poll without records.
+     */
+    private static final Duration KAFKA_WAIT = Duration.ofMillis(50);
+
+    private static final long KAFKA_REST_MILLIS = 450;
 
     private static Journal journal;
 
@@ -94,9 +102,9 @@ final class Workers {
         consumer.subscribe(List.of(Job.TOPIC));
         long since = System.nanoTime();
         while (true) {
-            long pollNanos = System.nanoTime();
+            long pollNanos = System.nanoTime() - KEPT_NANOS;
             List<ConsumerRecord<String, String>> records = new ArrayList<>();
-            consumer.poll(WAIT).forEach(records::add);
+            consumer.poll(KAFKA_WAIT).forEach(records::add);
             List<Integer> jobs = records.stream().map(one -> job(one.value())).toList();
             List<Integer> counts = records.stream()
                     .map(one -> (int) one.deliveryCount().orElseThrow())
@@ -104,6 +112,9 @@ final class Workers {
             List<Job.Result> results = process(jobs, counts, since);
             if (records.size() < RECORDS) { // Otherwise the client's buffer may still have records of an earlier poll.
                 since = pollNanos;
+            }
+            if (records.isEmpty()) {
+                sleep(KAFKA_REST_MILLIS);
             }
             Map<Integer, List<Integer>> settled = new HashMap<>();
             for (int i = 0; i < jobs.size(); i++) {
@@ -139,7 +150,7 @@ final class Workers {
             if (result == Job.Result.CRASH) {
                 Runtime.getRuntime().halt(CRASH_STATUS);
             } else if (result == Job.Result.HANG) {
-                hang();
+                sleep(Job.LOCK_MILLIS + 500); // The lock ends, so the acknowledgement comes late.
             }
             if (result == Job.Result.ACCEPT || result == Job.Result.HANG) {
                 finished.add(jobs.get(i));
@@ -150,10 +161,9 @@ final class Workers {
         return results;
     }
 
-    /** Outlives the lock, so that the acknowledgement comes late. */
-    private static void hang() {
+    private static void sleep(long millis) {
         try {
-            Thread.sleep(Job.LOCK_MILLIS + 500);
+            Thread.sleep(millis);
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         }
