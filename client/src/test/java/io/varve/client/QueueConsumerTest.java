@@ -83,6 +83,30 @@ class QueueConsumerTest extends GroupFixture {
     }
 
     @Test
+    void shouldAskForAnImmediateWriteOnlyWhileTheApplicationWaitsForConfirmations() {
+        send(0, "job");
+
+        try (QueueConsumer<String, String> consumer = worker().build()) {
+            Delivery<String, String> delivery = consumer.receive(1, LONG).get(0);
+            until(() -> {
+                delivery.renew();
+                return latestBlocking().equals(List.of(false));
+            });
+            until(() -> {
+                delivery.renew().join();
+                return latestBlocking().equals(List.of(true));
+            });
+        }
+    }
+
+    private List<Boolean> latestBlocking() {
+        synchronized (cluster) {
+            List<Boolean> all = cluster.queue.blocking;
+            return List.copyOf(all.subList(Math.max(0, all.size() - 1), all.size()));
+        }
+    }
+
+    @Test
     void shouldReleaseWhenTheHandlerThrowsAndKeepTheHandlersOwnDecision() {
         send(0, "flaky", "bad", "later");
 

@@ -41,6 +41,8 @@ public final class FakeQueue {
 
     /** Every range that has arrived, in order. */
     public final List<AckRange> acks = new ArrayList<>();
+    /** For each message with acknowledgements, whether the worker said that it was waiting. */
+    public final List<Boolean> blocking = new ArrayList<>();
 
     public volatile int lockMs = 30_000;
     public volatile int expiredLocks;
@@ -213,6 +215,7 @@ public final class FakeQueue {
         }
 
         private void acknowledge(WorkAcks request) {
+            blocking.add(request.getBlocking());
             WorkConfirmation.Builder confirmation =
                     WorkConfirmation.newBuilder().setNumber(request.getNumber());
             for (int i = 0; i < request.getRangesCount(); i++) {

@@ -82,7 +82,8 @@ final class QueueDelivery<K, V> implements Delivery<K, V> {
             Confirmation confirmation = new Confirmation(action);
             CompletableFuture<Void> future = confirmation.future();
             settled = action == AckAction.ACK_ACTION_RENEW ? null : confirmation;
-            worker.core.decide(new Decision(job, action, delayMillis, text, confirmation), true, worker.now());
+            long now = worker.now();
+            worker.core.decide(new Decision(job, action, delayMillis, text, confirmation), worker.isAwaited(now), now);
             return future;
         } finally {
             worker.unlock();

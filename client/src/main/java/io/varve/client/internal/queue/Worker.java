@@ -42,6 +42,7 @@ import org.slf4j.LoggerFactory;
 final class Worker implements Cluster.News {
     private static final Logger LOG = LoggerFactory.getLogger(Worker.class);
     private static final long STREAMS_END_NANOS = 2_000_000_000;
+    private static final long AWAITED_NANOS = 1_000_000_000;
     private static final long WARNING_INTERVAL_NANOS = 10_000_000_000L;
 
     /** A leader change causes a few failures, which are not worth a warning. */
@@ -62,6 +63,7 @@ final class Worker implements Cluster.News {
     private long timerNanos = WorkerCore.NEVER;
     private long warnAtNanos;
     private boolean hasFailed;
+    private long awaitedUntilNanos = AWAITED_NANOS;
 
     Worker(ClientContext context, QueueConsumerSettings settings) {
         this.context = context;
@@ -184,6 +186,14 @@ final class Worker implements Cluster.News {
             Thread.currentThread().interrupt();
         }
         return condition.getAsBoolean();
+    }
+
+    /**
+     * Returns whether the application has lately waited for a confirmation. If it ignores them,
+     * leaders may store its decisions in fewer writes (Q3). Needs the lock.
+     */
+    boolean isAwaited(long now) {
+        return now < awaitedUntilNanos;
     }
 
     /** Returns the number of records for which an action was confirmed. Needs the lock. */
@@ -338,6 +348,9 @@ final class Worker implements Cluster.News {
                 confirmed[decisions.get(0).action().getNumber()] += decisions.size();
             } else if (futures.size() < decisions.size()) {
                 warn(error.message());
+            }
+            if (futures.stream().anyMatch(future -> future.getNumberOfDependents() > 0)) {
+                awaitedUntilNanos = now() + AWAITED_NANOS;
             }
             if (!futures.isEmpty()) {
                 completions.add(() -> futures.forEach(future -> Confirmation.complete(future, error)));
