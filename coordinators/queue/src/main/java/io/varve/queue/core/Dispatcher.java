@@ -68,7 +68,8 @@ final class Dispatcher {
     void holdUntilStored(long records) {
         if (records > 0) {
             unstoredAcks += records;
-            writer.whenStored(false, () -> unstoredAcks -= records);
+            // Q3: while the window is full, all workers wait for this write.
+            writer.whenStored(room() <= 0, () -> unstoredAcks -= records);
         }
     }
 

@@ -41,6 +41,7 @@ final class CoreHarness implements QueuePort {
     long damagedOffset = -1;
     boolean refusesWrites;
     boolean refusesCopies;
+    boolean areAcksUrgent = true;
     Runnable afterWrite = () -> {};
     Runnable afterCopy = () -> {};
 
@@ -200,7 +201,7 @@ final class CoreHarness implements QueuePort {
 
     Answer send(Worker holder, Ack... acks) {
         Answer answer = new Answer();
-        core.acknowledge(new AckRequest(List.of(acks), holder, true, errors -> answer.errors = errors));
+        core.acknowledge(new AckRequest(List.of(acks), holder, areAcksUrgent, errors -> answer.errors = errors));
         run();
         return answer;
     }

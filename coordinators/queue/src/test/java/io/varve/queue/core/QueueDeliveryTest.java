@@ -129,6 +129,19 @@ class QueueDeliveryTest extends CoreFixture {
     }
 
     @Test
+    void shouldStoreAnAcknowledgementAtOnceWhileTheWindowIsFull() {
+        maxLocks = 2;
+        var worker = start();
+        queue.append(4);
+        queue.areAcksUrgent = false;
+        worker.take(2);
+
+        worker.ack(0, 0, Ack.Action.ACCEPT);
+
+        assertThat(worker.take(2)).containsExactly(2L);
+    }
+
+    @Test
     void shouldCountUnstoredAcknowledgementsInTheWindow() {
         maxLocks = 2;
         var worker = start();
