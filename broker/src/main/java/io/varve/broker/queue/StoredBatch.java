@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** One batch within the buffer of a read. One thread uses it at a time; {@link #retain} and {@link #release} are thread-safe. */
 final class StoredBatch implements QueueBatch {
     /** Smaller batches are always sent whole (Q10). */
-    static final int SLICE_ABOVE_BYTES = 16 << 10;
+    static final int SLICE_ABOVE_BYTES = 4 << 10;
 
     /** A batch is sliced if at most this fraction of its records is acquired. */
     private static final int SLICE_DIVISOR = 4;

@@ -130,7 +130,7 @@ class CorePortTest extends QueueFixture {
         BatchBuilder batch = new BatchBuilder(codec, 1 << 20);
         Random random = new Random(1);
         for (int i = 0; i < 100; i++) {
-            byte[] value = new byte[1_000];
+            byte[] value = new byte[100];
             random.nextBytes(value);
             batch.tryAppend(1_000, (byte[]) null, value, List.of());
         }
