@@ -32,46 +32,58 @@ class Row:
     options: dict[str, int] = field(default_factory=dict)
     varve_only: bool = False
     kills: bool = False
+    # Whether Kafka's client also runs on Varve.
+    shared: bool = False
+    # RabbitMQ would need minutes for a backlog that the others drain in seconds.
+    rabbit_scale: float = 1
 
 
 DRAIN = ["records/s", "per_1000"]
 ROWS = {
-    "queue-drain": Row("queue: a backlog of 1 KiB, 8 workers, 500 at a time", DRAIN, "drain", 250_000, 750_000),
+    "queue-drain": Row(
+        "queue: a backlog of 1 KiB, 8 workers, 500 at a time",
+        DRAIN,
+        "drain",
+        warmup=250_000,
+        records=500_000,
+        shared=True,
+        rabbit_scale=0.2,
+    ),
     "queue-single": Row(
         "queue: 64 workers, one record and one confirmed ack at a time",
         DRAIN,
         "drain",
-        warmup=30_000,
-        records=60_000,
+        warmup=40_000,
+        records=50_000,
         workers=64,
         max_records=1,
-        options={"confirm": 1},
+        options={"confirm": 1, "warmup_s": 12, "records_s": 10},
     ),
     "queue-paced": Row(
         "queue: 2,000 records/s, from send to handler",
         ["p50", "p99", "per_1000"],
         "paced",
-        warmup=20_000,
-        records=30_000,
+        warmup=16_000,
+        records=20_000,
         options={"rate": 2000},
     ),
     "queue-slow": Row(
         "queue: 100 workers, one record in 1,000 takes 10 s",
         DRAIN,
         "drain",
-        # The warm-up lasts until the first slow records have ended, even if they hold up nothing else.
-        warmup=100_000,
-        records=150_000,
+        warmup=40_000,
+        records=80_000,
         workers=100,
         max_records=1,
-        options={"slow_ms": 10_000},
+        # The warm-up lasts until the first slow records have ended, and the measurement for two of their periods.
+        options={"slow_ms": 10_000, "warmup_s": 11, "records_s": 20},
     ),
     "queue-ordered": Row(
         "queue: the backlog with 10,000 ordered keys",
         DRAIN,
         "drain",
         warmup=250_000,
-        records=750_000,
+        records=500_000,
         options={"keys": 10_000},
         varve_only=True,
     ),
@@ -81,7 +93,7 @@ ROWS = {
         "delayed",
         warmup=0,
         records=500_000,
-        options={"rate": 5000, "delay_ms": 60_000},
+        options={"rate": 10_000, "delay_ms": 30_000},
         varve_only=True,
     ),
     # This row is the last, because it leaves nodes that have not compiled their code.
@@ -89,8 +101,8 @@ ROWS = {
         "queue: 2,000 records/s, kill -9 of a node",
         ["longest", "repeats", "lost_acks"],
         "paced",
-        warmup=20_000,
-        records=60_000,
+        warmup=8_000,
+        records=32_000,
         options={"rate": 2000, "confirm": 1},
         kills=True,
     ),
@@ -101,6 +113,8 @@ FIGURES = {
     "repeats": "repeated deliveries",
     "lost_acks": "confirmed acks lost",
 }
+# These run once after the start, for the JIT compilers: the first has large requests, and the second has many.
+WARM_UP_ROWS = ["queue-drain", "queue-single"]
 # The options that --scale reduces, with the least value of each.
 SCALED = {"slow_ms": 100, "keys": 12, "delay_ms": 10_000}
 
@@ -152,7 +166,7 @@ def target(system: System) -> list[str]:
 def measure(bench: Bench, system: System, name: str, number: int, scale: float) -> None:
     """Runs a row once, on a new topic or on new quorum queues."""
     row = ROWS[name]
-    options = load_options(row, scale)
+    options = load_options(row, scale * (row.rabbit_scale if isinstance(system, Rabbit) else 1))
     bench.topics += 1
     topic = f"bench-{bench.topics}"
     if row.workload == "delayed":
@@ -202,6 +216,12 @@ def find_rabbit(bench: Bench, names: list[str], asked: argparse.Namespace) -> Ra
     return Rabbit(asked.rabbit, bench.directory, asked.port + RABBIT_PORT)
 
 
+def takes_part(system: System, row: Row, number: int) -> bool:
+    if system.name == "shared":
+        return row.shared and number > 0  # Varve's nodes must not get twice the warm-up of Kafka's.
+    return system.name == "varve" or not row.varve_only
+
+
 def rows(bench: Bench, names: list[str], asked: argparse.Namespace) -> None:
     """Runs the rows, with RabbitMQ's nodes up for just that long. Runs with a number below 1 are not counted."""
     class_path()
@@ -211,11 +231,12 @@ def rows(bench: Bench, names: list[str], asked: argparse.Namespace) -> None:
         if rabbit:
             rabbit.start()
             systems.append(rabbit)
-        for name in names:
-            for number in range(1 - asked.warmups, asked.runs + 1):
-                for system in systems:
-                    if system.name == "varve" or not ROWS[name].varve_only:
-                        measure(bench, system, name, number, asked.scale)
+        turns = [(name, 0) for name in WARM_UP_ROWS] * asked.warmups
+        turns += [(name, number) for name in names for number in range(1, asked.runs + 1)]
+        for name, number in turns:
+            for system in systems:
+                if takes_part(system, ROWS[name], number):
+                    measure(bench, system, name, number, asked.scale)
     finally:
         if rabbit:
             rabbit.stop()

@@ -18,12 +18,14 @@ import java.util.stream.Collectors;
 
 /**
  * The queue workloads of dev/bench/peer. Every system gets the same records, workers and checks; only the
- * {@link QueueClient} differs. A run fails unless every record is processed. The result is one JSON object.
+ * {@link QueueClient} differs. A run without time limits fails unless every record is processed. The result is one JSON object.
  *
  * <pre>
  * QueueLoad drain|paced|delayed varve|kafka|rabbit SERVERS QUEUE NODE-PIDS NAME=NUMBER...
  *
  * records, warmup  how many records are measured, and how many come before them
+ * warmup_s         drain: the warm-up ends after this many seconds at the latest
+ * records_s        drain: the same for the measured records; the rest of the backlog is then left
  * workers, max     the number of workers, and how many records each takes at a time
  * confirm          1 if a worker waits for the confirmation of its acknowledgements
  * slow_ms          drain: how long one record in 1,000 takes
@@ -59,10 +61,10 @@ final class QueueLoad {
     private final List<Thread> workers = new ArrayList<>();
     private final CompletableFuture<Mark> began = new CompletableFuture<>();
     private final CompletableFuture<Mark> ended = new CompletableFuture<>();
-    private volatile boolean isOver;
+    private final CountDownLatch over = new CountDownLatch(1);
 
-    /** The clock and the nodes' CPU time at one end of the measured records. */
-    private record Mark(long nanos, long nodeNanos) {}
+    /** The clock, the nodes' CPU time and the number of processed records, at one end of the measurement. */
+    private record Mark(long nanos, long nodeNanos, int count) {}
 
     private QueueLoad(QueueClient client, Map<String, Integer> options, List<ProcessHandle> nodes, boolean isDrain) {
         this.client = client;
@@ -129,7 +131,18 @@ final class QueueLoad {
         }
         // Share consumers join over several seconds, and the first must not drain the backlog alone.
         boolean isEnoughForAll = total >= 4 * option("workers") * option("max");
-        startWorkers(new CountDownLatch(isEnoughForAll ? option("workers") : 0));
+        CountDownLatch joined = new CountDownLatch(isEnoughForAll ? option("workers") : 0);
+        startWorkers(joined);
+        if (option("records_s") > 0) {
+            joined.await();
+            markWithin(began, option("warmup_s"));
+            markWithin(ended, option("records_s"));
+        }
+    }
+
+    private void markWithin(CompletableFuture<Mark> mark, int seconds) {
+        mark.copy().completeOnTimeout(null, seconds, TimeUnit.SECONDS).join();
+        mark.complete(mark());
     }
 
     /** Sends at a fixed rate. A latency counts from the planned time, so it includes a stall of the producer. */
@@ -205,7 +218,7 @@ final class QueueLoad {
 
     private void work(QueueClient.Worker worker, CountDownLatch joined) throws Exception {
         boolean hasJoined = false;
-        while (!isOver) {
+        while (over.getCount() > 0) {
             List<byte[]> values = worker.receive();
             if (values.isEmpty()) {
                 continue;
@@ -249,7 +262,7 @@ final class QueueLoad {
         }
         // Every partition has the same share of slow records, at different offsets.
         if (slowMillis > 0 && number / PARTITIONS % SLOW_ONE_IN == number % PARTITIONS * SLOW_ONE_IN / PARTITIONS) {
-            Thread.sleep(slowMillis);
+            over.await(slowMillis, TimeUnit.MILLISECONDS);
         }
         int count = ledger.process(number);
         if (count > 0) {
@@ -268,26 +281,29 @@ final class QueueLoad {
         for (ProcessHandle node : nodes) {
             nodeNanos += node.info().totalCpuDuration().orElse(Duration.ZERO).toNanos();
         }
-        return new Mark(nanos, nodeNanos);
+        return new Mark(nanos, nodeNanos, ledger.count());
     }
 
-    /** Waits for every record, stops the workers, and returns the figures. */
+    /** Waits for the records, stops the workers, and returns the figures. */
     private String finish() throws InterruptedException {
-        ledger.await(total);
+        if (option("records_s") == 0) {
+            ledger.await(total);
+        }
         if (option("kill") != 0) {
             Thread.sleep(SETTLE_MILLIS); // A record whose acknowledgement was lost may still be on its way.
         }
-        isOver = true;
+        over.countDown();
         for (Thread worker : workers) {
             worker.join();
         }
         long[] micros = Arrays.copyOfRange(latencyMicros, warmUp, warmUp + records);
         Arrays.sort(micros);
         Map<String, Double> figures = new TreeMap<>();
+        int measured = ended.join().count() - began.join().count();
         figures.put(
                 "records/s",
-                records * 1e9 / (ended.join().nanos() - began.join().nanos()));
-        figures.put("per_1000", (ended.join().nodeNanos() - began.join().nodeNanos()) / 1e3 / records);
+                measured * 1e9 / (ended.join().nanos() - began.join().nanos()));
+        figures.put("per_1000", (ended.join().nodeNanos() - began.join().nodeNanos()) / 1e3 / Math.max(1, measured));
         figures.put("p50", micros[records / 2] / 1e3);
         figures.put("p99", micros[(int) (records * 0.99)] / 1e3);
         figures.put("longest", micros[records - 1] / 1e3);
