@@ -44,7 +44,7 @@ public record LinkSettings(Times times, Limits limits) {
      * @param quantumBytes that a partition may send before it is another one's turn
      * @param queueHighBytes from here on the leaders are asked to stop
      * @param queueLowBytes down here they may go on
-     * @param queueMaxBytes what exceeds it is refused as BUSY
+     * @param queueMaxBytes what exceeds it is refused as BUSY; an empty queue takes a single larger message
      * @param queueMaxMessages the same, in messages
      */
     public record Limits(

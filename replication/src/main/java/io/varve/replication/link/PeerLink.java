@@ -156,7 +156,7 @@ public final class PeerLink {
         }
         LinkSettings.Limits limits = settings.limits();
         if (queuedMessages() >= limits.queueMaxMessages()
-                || queuedBytes() + LaneQueue.costBytes(message) > limits.queueMaxBytes()) {
+                || (queuedBytes() > 0 && queuedBytes() + LaneQueue.costBytes(message) > limits.queueMaxBytes())) {
             refuse(message);
         } else if (message instanceof ReplicaMessage.Commit commit) {
             pulses.add(commit);

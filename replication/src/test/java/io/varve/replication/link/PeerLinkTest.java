@@ -303,6 +303,17 @@ class PeerLinkTest {
     }
 
     @Test
+    void shouldQueueAMessageThatIsLargerThanTheQueueIfItIsAlone() {
+        up();
+        link.send(PeerStream.DATA, append(1, 1, 0, 50_000), now);
+        assertThat(port.delivered).isEmpty();
+        assertThat(link.queuedMessages()).isOne();
+
+        link.send(PeerStream.DATA, append(2, 1, 0, 900), now);
+        assertThat(port.delivered).singleElement().isInstanceOf(ReplicaMessage.Nack.class);
+    }
+
+    @Test
     void shouldNotSendWhatANewSessionHasMadeVoid() {
         up();
         for (int i = 0; i < 8; i++) {
