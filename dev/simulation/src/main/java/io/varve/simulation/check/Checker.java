@@ -180,7 +180,8 @@ public final class Checker implements WorldEvents, ClientEvents {
         if (same < before.countBelow(acknowledged) && (member || replica.partition.hasLost(node))) {
             replica.partition.memberLost(node, before.baseAt(same));
             replica.leftAfterLoss = !replica.partition.isMember(node);
-        } else if (same < before.countBelow(acknowledged) && !evidence.isCurrent(node)) {
+        }
+        if (same < before.countBelow(acknowledged) && !evidence.isCurrent(node)) {
             replica.unreportedLossOffset = before.baseAt(same);
         }
         if (durable && same < before.size()) {
