@@ -2,6 +2,8 @@
 package io.varve.record;
 
 import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The verdict on a batch's header, size and CRC, without a look at the records: a broker never decompresses to store. Wrong records inside a valid
@@ -42,6 +44,12 @@ public record BatchCheck(Kind kind, String detail) {
 
     /** A record's length, attributes, two deltas, key length, value length and header count take a byte each. */
     private static final int RECORD_BYTES_MIN = 7;
+
+    /** The most that a node decompresses of one batch. It is enough for more than 9 million records. */
+    private static final long READABLE_BYTES = 64 << 20;
+
+    /** Above {@link #READABLE_BYTES}, a batch may declare 18 records for each of its bytes. The formats alone would allow billions in 1 MiB. */
+    private static final long LARGE_RATIO_MAX = 128;
 
     public boolean isValid() {
         return kind == Kind.VALID;
@@ -119,14 +127,26 @@ public record BatchCheck(Kind kind, String detail) {
                     Kind.BAD_COUNT,
                     "the batch declares " + count + " records, but its last offset delta is " + lastOffsetDelta);
         }
-        int countMax = (sizeBytes - BatchHeader.SIZE_BYTES) / RECORD_BYTES_MIN;
-        if (count > countMax && BatchHeader.codec(b, at) == BatchCodec.NONE) {
+        long countMax = recordBytesMax(BatchHeader.codec(b, at), sizeBytes - BatchHeader.SIZE_BYTES) / RECORD_BYTES_MIN;
+        if (count > countMax) {
             return failed(
                     Kind.BAD_COUNT,
                     "the batch declares " + count + " records, but its " + sizeBytes + " bytes can hold at most "
                             + countMax);
         }
         return checkProducer(b, at);
+    }
+
+    /** Returns the most that a producer's records can occupy when they are decompressed. Each factor is the highest ratio of its format. */
+    private static long recordBytesMax(@Nullable BatchCodec codec, long storedBytes) {
+        long possible = switch (Objects.requireNonNull(codec)) {
+            case NONE -> storedBytes;
+            case SNAPPY -> storedBytes * 22; // 3 bytes copy 64.
+            case LZ4 -> storedBytes * 255; // Each further byte lengthens a match by 255.
+            case GZIP -> storedBytes * 1_032; // 2 bits copy 258 bytes.
+            case ZSTD -> storedBytes * 32_768; // 4 bytes fill a block of 128 KiB.
+        };
+        return Math.min(possible, Math.max(READABLE_BYTES, storedBytes * LARGE_RATIO_MAX));
     }
 
     private static BatchCheck checkFields(ByteBuffer b, int at) {

@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class BatchCheckTest {
     private static final int LIMIT = 1 << 20;
@@ -77,12 +79,22 @@ class BatchCheckTest {
         }
     }
 
-    @Test
-    void shouldAcceptCompressedRecordsOfFewerThanSevenBytesEach() {
-        ByteBuffer b = smallestRecords(BatchCodec.GZIP, 1_000);
-
-        assertThat(b.limit()).isLessThan(7_000);
+    @ParameterizedTest
+    @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+    void shouldAcceptTheDensestCompressedRecordsButNoCountThatTheirCodecCannotReach(BatchCodec codec) {
+        ByteBuffer b = smallestRecords(codec, 50_000);
+        assertThat(b.limit()).isLessThan(7 * 50_000);
         assertThat(BatchCheck.checkProduced(b, 0, b.limit(), LIMIT).kind()).isEqualTo(Kind.VALID);
+
+        assertThat(declaring(b, 10_000_000)).isEqualTo(Kind.BAD_COUNT);
+        assertThat(declaring(b, Integer.MAX_VALUE)).isEqualTo(Kind.BAD_COUNT);
+        assertThat(declaring(smallestRecords(codec, 1), 1_000_000)).isEqualTo(Kind.BAD_COUNT);
+        assertThat(BatchCheck.check(b, 0, b.limit(), LIMIT).kind()).isEqualTo(Kind.VALID);
+    }
+
+    private static Kind declaring(ByteBuffer b, int count) {
+        seal(b.putInt(BatchHeader.RECORD_COUNT_AT, count).putInt(BatchHeader.LAST_OFFSET_DELTA_AT, count - 1));
+        return BatchCheck.checkProduced(b, 0, b.limit(), LIMIT).kind();
     }
 
     private static ByteBuffer smallestRecords(BatchCodec codec, int count) {
