@@ -4,12 +4,14 @@ package io.varve.kafka.share;
 import io.varve.kafka.records.LeaderHints;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
+import io.varve.kafka.wire.ShareRequestParser;
 import io.varve.queue.core.QueueCore.Departure;
 import java.util.Map;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData.PartitionData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData.ShareAcknowledgeTopicResponse;
+import org.apache.kafka.common.message.ShareAcknowledgeResponseData.ShareAcknowledgeTopicResponseCollection;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ShareRequestMetadata;
 
@@ -35,7 +37,8 @@ public record ShareAcknowledge(ShareSessions sessions, LeaderHints hints)
     }
 
     private ShareAcknowledgeResponseData response(Map<SharePartition, PartitionResult> results) {
-        ShareAcknowledgeResponseData response = new ShareAcknowledgeResponseData();
+        ShareAcknowledgeResponseData response = new ShareAcknowledgeResponseData()
+                .setResponses(new ShareAcknowledgeTopicResponseCollection(ShareRequestParser.roomFor(results.size())));
         results.forEach((partition, result) -> {
             ShareAcknowledgeTopicResponse topic = response.responses().find(partition.kafkaId());
             if (topic == null) {

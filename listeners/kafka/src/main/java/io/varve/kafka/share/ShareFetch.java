@@ -5,6 +5,7 @@ import io.varve.broker.queue.AcquiredRecords;
 import io.varve.kafka.records.LeaderHints;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
+import io.varve.kafka.wire.ShareRequestParser;
 import io.varve.kafka.wire.StoredRecords;
 import io.varve.queue.core.Grant;
 import io.varve.queue.core.QueueCore.Departure;
@@ -17,6 +18,7 @@ import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
 import org.apache.kafka.common.message.ShareFetchResponseData.ShareFetchableTopicResponse;
+import org.apache.kafka.common.message.ShareFetchResponseData.ShareFetchableTopicResponseCollection;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ShareRequestMetadata;
@@ -81,7 +83,8 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
         var unused = acknowledged.thenAcceptBoth(
                 fetched,
                 (results, records) -> call.connection().execute(() -> {
-                    Response response = new Response(sessions.lockMillis(key));
+                    int count = results.size() + records.size() + session.failures().size();
+                    Response response = new Response(sessions.lockMillis(key), count);
                     results.forEach(response::addAcknowledged);
                     records.forEach(acquired -> response.addRecords(session, acquired));
                     if (isFetching) {
@@ -106,7 +109,8 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
         final ShareFetchResponseData data = new ShareFetchResponseData();
         private final Map<SharePartition, PartitionData> partitions = new HashMap<>();
 
-        Response(int lockMillis) {
+        Response(int lockMillis, int topicsMax) {
+            data.setResponses(new ShareFetchableTopicResponseCollection(ShareRequestParser.roomFor(topicsMax)));
             data.setAcquisitionLockTimeoutMs(lockMillis);
         }
 

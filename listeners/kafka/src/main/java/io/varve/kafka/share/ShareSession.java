@@ -8,6 +8,7 @@ import io.varve.broker.queue.QueueSession;
 import io.varve.broker.security.Caller;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.KafkaConnection;
+import io.varve.kafka.wire.ShareRequestParser;
 import io.varve.proto.v1.Error;
 import io.varve.queue.core.QueueCore.Departure;
 import java.time.Duration;
@@ -80,6 +81,13 @@ final class ShareSession implements QueueSession.Listener {
 
     void add(SharePartition partition) {
         if (!partitions.contains(partition)) {
+            // Every fetch retries the partitions that it cannot read.
+            if (partitions.size() >= ShareRequestParser.PARTITIONS_MAX) {
+                close(Departure.RETURNED);
+                throw Errors.INVALID_REQUEST.exception("the share session would have more than "
+                        + ShareRequestParser.PARTITIONS_MAX
+                        + " partitions, which is the limit; subscribe to fewer topics, or add nodes");
+            }
             sessions.addPartition(this);
             partitions.add(partition);
             unattached.put(partition, PartitionResult.OK);

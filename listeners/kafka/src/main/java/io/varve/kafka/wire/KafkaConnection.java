@@ -18,6 +18,7 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Future;
@@ -265,11 +266,22 @@ public final class KafkaConnection implements FrameHandler {
             refuseVersion(header.correlationId());
             return;
         }
-        AbstractRequest request = AbstractRequest.parseRequest(api.key(), version, in).request;
         String clientId = header.clientId() == null ? "" : header.clientId();
-        String missing = login.refusal(api.key());
+        String missing = login.refusal(api.key()); // It comes first, because parsing can be expensive.
         if (!missing.isEmpty()) {
             connection.refuse("the client sent " + api.key() + ", but " + missing);
+            return;
+        }
+        AbstractRequest request;
+        try {
+            request = ShareRequestParser.parses(api.key())
+                    ? ShareRequestParser.parse(api.key(), version, in)
+                    : AbstractRequest.parseRequest(api.key(), version, in).request;
+        } catch (ShareRequestParser.TooLarge refusal) {
+            request = ShareRequestParser.empty(api.key(), version);
+            Call call = new Call(this, request, in, header.correlationId(), clientId);
+            started(call, 0);
+            call.fail(refusal);
             return;
         }
         dispatch(api, new Call(this, request, in, header.correlationId(), clientId), request, in.batchBytes());
@@ -285,10 +297,14 @@ public final class KafkaConnection implements FrameHandler {
         dispatch(api, Call.ofRawToken(this, request, in), request, 0);
     }
 
-    private void dispatch(Apis.Api api, Call call, AbstractRequest request, int batchBytes) {
+    private void started(Call call, int batchBytes) {
         calls.add(call);
-        traffic.started(method(api.key()));
-        traffic.received(method(api.key()), batchBytes);
+        traffic.started(method(call.key()));
+        traffic.received(method(call.key()), batchBytes);
+    }
+
+    private void dispatch(Apis.Api api, Call call, AbstractRequest request, int batchBytes) {
+        started(call, batchBytes);
         try {
             api.handler().handle(call, request.data());
         } catch (BrokerException refused) {
@@ -367,7 +383,7 @@ public final class KafkaConnection implements FrameHandler {
         login.close();
         calls.forEach(call -> traffic.ended(method(call.key()), "CANCELLED"));
         calls.clear();
-        states.values().forEach(State::close);
+        List.copyOf(states.values()).forEach(State::close); // Closing may call state(), which can resize the map.
         if (reads != null) {
             reads.close();
         }

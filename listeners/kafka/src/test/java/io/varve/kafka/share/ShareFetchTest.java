@@ -16,6 +16,7 @@ import static org.awaitility.Awaitility.await;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.kafka.fixture.RecordRequests;
 import io.varve.kafka.fixture.TestDataListener;
+import io.varve.kafka.wire.ShareRequestParser;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataRecord;
@@ -30,6 +31,8 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgeTopic;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgeTopicCollection;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData.ForgottenTopic;
 import org.apache.kafka.common.message.ShareFetchResponseData;
@@ -282,17 +285,60 @@ class ShareFetchTest {
     }
 
     @Test
-    void shouldCloseASessionThatNamesTooManyPartitions() throws IOException {
-        int[] hundred = IntStream.range(0, 100).toArray();
-        ShareFetchRequestData tooMany = first.fetch(0).setMaxWaitMs(0);
-        for (int i = 0; i < ShareSessions.PARTITIONS_MAX / hundred.length; i++) {
-            var topic = first.fetch(hundred).topics().find(TOPIC).duplicate();
-            tooMany.topics().add(topic.setTopicId(new Uuid(7, 1_009L * i)));
+    void shouldRefuseASessionWhileTheOthersHaveTooManyPartitions() throws IOException {
+        for (int i = 0; i < ShareSessions.PARTITIONS_MAX / ShareRequestParser.PARTITIONS_MAX; i++) {
+            assertThat(first.error(largest().setMemberId("m" + i))).isEqualTo(Errors.NONE);
         }
+        assertThat(second.error(second.fetch(0).setMaxWaitMs(0))).isEqualTo(Errors.SHARE_SESSION_LIMIT_REACHED);
 
-        assertThat(first.error(tooMany)).isEqualTo(Errors.SHARE_SESSION_LIMIT_REACHED);
+        first.ask(first.fetch().setMemberId("m0").setShareSessionEpoch(-1));
 
         assertThat(second.take(second.fetch(0))).containsExactly("0..4#1");
+    }
+
+    @Test
+    void shouldCloseASessionThatGrowsAboveItsLimit() throws IOException {
+        assertThat(first.error(largest())).isEqualTo(Errors.NONE);
+
+        assertThat(first.ask(first.fetch(ShareRequestParser.PARTITIONS_MAX)).errorMessage())
+                .startsWith("the share session would have more than 10000 partitions");
+
+        assertThat(first.error(first.fetch())).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
+    }
+
+    @ParameterizedTest
+    @ValueSource(shorts = {1, 2})
+    void shouldRefuseARequestWithTooManyPartitionsOrTopicsAndKeepItsSession(short version) throws IOException {
+        first.version = version;
+        first.ask(first.fetch(0));
+        var partitions = first.fetch(IntStream.rangeClosed(0, ShareRequestParser.PARTITIONS_MAX).toArray());
+        var topics = first.acknowledgement(0, 4, ACCEPT)
+                .setTopics(new AcknowledgeTopicCollection(2 * ShareRequestParser.PARTITIONS_MAX));
+        for (int i = 0; i <= ShareRequestParser.PARTITIONS_MAX; i++) {
+            topics.topics().add(new AcknowledgeTopic().setTopicId(new Uuid(7, 1_009L * i)));
+        }
+
+        ShareFetchResponseData refused = first.ask(partitions);
+
+        assertThat(refused.errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
+        assertThat(refused.errorMessage()).startsWith("the request names at least 10001 partitions");
+        assertThat(first.ask(topics).errorMessage()).startsWith("the request names at least 10001 topics");
+        assertThat(first.acknowledge(0, 4, ACCEPT)).isEqualTo(Errors.NONE);
+    }
+
+    @Test
+    void shouldAnswerARequestWhosePartitionsCollideInKafkasHashTable() throws IOException {
+        int count = ShareRequestParser.PARTITIONS_MAX;
+        int[] colliding = IntStream.range(0, count).map(i -> i * (2 * count + 1)).toArray();
+
+        assertThat(first.error(first.fetch(colliding).setMaxRecords(0))).isEqualTo(Errors.NONE);
+    }
+
+    /** Opens a session with as many partitions as it may have, and acquires nothing. */
+    private ShareFetchRequestData largest() {
+        return first.fetch(IntStream.range(0, ShareRequestParser.PARTITIONS_MAX).toArray())
+                .setShareSessionEpoch(0)
+                .setMaxRecords(0);
     }
 
     @Test

@@ -13,6 +13,7 @@ import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgeTo
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartitionCollection;
 import org.apache.kafka.common.message.ShareFetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -44,7 +45,9 @@ final class TestMember {
                 .setShareSessionEpoch(epoch)
                 .setMaxWaitMs(20_000)
                 .setMaxRecords(500);
-        FetchTopic topic = new FetchTopic().setTopicId(TOPIC);
+        FetchTopic topic = new FetchTopic()
+                .setTopicId(TOPIC)
+                .setPartitions(new FetchPartitionCollection(2 * partitions.length + 2));
         for (int partition : partitions) {
             topic.partitions().add(new FetchPartition().setPartitionIndex(partition));
         }
