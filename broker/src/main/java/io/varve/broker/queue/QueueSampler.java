@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue;
 
+import io.varve.broker.coordinator.Sampler;
 import io.varve.broker.error.Futures;
 import io.varve.broker.queue.admin.QueueAdmin;
 import io.varve.broker.security.Caller;
@@ -12,38 +13,26 @@ import io.varve.queue.QueueCoordinator;
 import io.varve.queue.state.QueueStates;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 
 /**
- * Describes the queues that this node coordinates, for the metrics, so that a scrape never waits for their leaders. A leader could not report a queue
- * without workers, because it has no core for it. It samples only while the result is being read. <i>Thread-safe.</i>
+ * Describes the first {@link #QUEUES_MAX} queues by name that this node coordinates. A leader could not report a queue without workers, because it
+ * has no core for it. <i>Thread-safe.</i>
  */
-public final class QueueSampler {
+public final class QueueSampler extends Sampler<QueueDescription> {
     /** More queues than a dashboard shows, and few enough for a monitoring system. */
     public static final int QUEUES_MAX = 1_000;
 
     private final QueueCoordinator coordinator;
     private final QueueAdmin admin;
-    private final AtomicBoolean wasRead = new AtomicBoolean();
-    private volatile List<QueueDescription> seen = List.of(); // volatile: written when all leaders have answered
 
     public QueueSampler(QueueCoordinator coordinator, QueueAdmin admin) {
         this.coordinator = coordinator;
         this.admin = admin;
     }
 
-    /** Returns the latest sample, which has the first {@link #QUEUES_MAX} queues by name, and enables the next one. */
-    public List<QueueDescription> queues() {
-        wasRead.set(true);
-        return seen;
-    }
-
-    /** The node calls this periodically. */
-    public CompletableFuture<Void> sample() {
-        if (!wasRead.getAndSet(false)) {
-            return CompletableFuture.completedFuture(null);
-        }
+    @Override
+    protected CompletableFuture<List<QueueDescription>> take() {
         return Futures.all(IntStream.range(0, QueueStates.TOPIC.shards())
                         .mapToObj(shard -> coordinator.list(shard).exceptionally(notLedHere -> List.of()))
                         .toList())
@@ -52,8 +41,7 @@ public final class QueueSampler {
                         .map(QueueTopics::getQueue)
                         .sorted()
                         .limit(QUEUES_MAX)
-                        .toList()))
-                .thenAccept(described -> seen = described);
+                        .toList()));
     }
 
     private CompletableFuture<List<QueueDescription>> describe(List<String> names) {

@@ -91,7 +91,7 @@ final class GroupsStep implements NodeStep {
     /** The latest sample. */
     List<GroupDescription> groups() {
         GroupLagSampler started = sampler;
-        return started == null ? List.of() : started.groups();
+        return started == null ? List.of() : started.latest();
     }
 
     @Override

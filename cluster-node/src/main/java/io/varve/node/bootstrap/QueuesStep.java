@@ -127,7 +127,7 @@ final class QueuesStep implements NodeStep {
     void serve(Broker broker) {
         base.peers().listener().add(QueueForwardService.of(broker));
         QueueSampler sampler = new QueueSampler(coordinator(), broker.queues().admin());
-        metrics.collect(new QueueMetrics(sampler::queues));
+        metrics.collect(new QueueMetrics(sampler::latest));
         var unused = base.threads().timer().every("sampling queues", SAMPLE_INTERVAL, () -> {
             var sampling = sampler.sample();
         });
