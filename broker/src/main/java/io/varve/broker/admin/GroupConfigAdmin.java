@@ -85,7 +85,7 @@ public final class GroupConfigAdmin {
                 validateOnly);
     }
 
-    /** Stores the native defaults, unless the group has configs. Needs READ on the group. Call it only for a queue without state. */
+    /** Stores the native defaults, unless the group has configs. Needs READ on the group. Do not call it for a queue that Kafka's clients have used. */
     public CompletableFuture<GroupConfig> storeNativeDefaults(Caller caller, String group) {
         return submit(
                 caller,

@@ -175,14 +175,20 @@ public final class GroupOperations {
 
     /** Fails if a consumer group has this name, which a queue therefore cannot have. */
     public CompletableFuture<Void> requireNoConsumerGroup(String queue) {
-        return use(queue).thenAccept(use -> refuseConsumerGroup(queue, use));
+        return use(queue).thenAccept(use -> {
+            if (use.type() == GroupUse.Type.CONSUMER) {
+                throw new BrokerException(GroupConflicts.isConsumerGroup(queue));
+            }
+        });
     }
 
-    /** Fails if the queue's share group has members (Q21), or if the name is that of a consumer group. */
+    /**
+     * Fails if the queue's share group has members (Q21). A consumer group that was created at the same moment as the queue can have its name too.
+     * It shares no state with the queue, and must not keep the queue from being deleted.
+     */
     public CompletableFuture<Void> requireNoShareMembers(String queue) {
         return use(queue).thenAccept(use -> {
-            refuseConsumerGroup(queue, use);
-            if (use.members() > 0) {
+            if (use.type() == GroupUse.Type.SHARE && use.members() > 0) {
                 throw new BrokerException(GroupConflicts.hasMembers(queue, use.members()));
             }
         });
@@ -191,12 +197,6 @@ public final class GroupOperations {
     /** Deletes the queue's share group, if it has one. Fails if that has members. */
     public CompletableFuture<Void> deleteShareGroup(String queue) {
         return queueNames.deleteShareGroup(queue);
-    }
-
-    private static void refuseConsumerGroup(String queue, GroupUse use) {
-        if (use.type() == GroupUse.Type.CONSUMER) {
-            throw new BrokerException(GroupConflicts.isConsumerGroup(queue));
-        }
     }
 
     // Kafka's clients find the coordinator themselves, and their requests are Kafka's own messages. A handler therefore

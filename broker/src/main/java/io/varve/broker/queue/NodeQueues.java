@@ -4,6 +4,7 @@ package io.varve.broker.queue;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.ImageWatch;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.queue.admin.OpenCores;
 import io.varve.broker.queue.dead.DeadLetterWriter;
@@ -63,6 +64,7 @@ public final class NodeQueues implements AutoCloseable {
     final PartitionLookup lookup;
     final PeerCalls peers;
     final Supplier<MetadataImage> image;
+    final ImageWatch watch;
     final Limits limits;
     final DeadLetterWriter deadLetters;
     final ExecutorService scans = BoundedPool.of("queue-scan", scanThreads(), SCANS_QUEUED_MAX);
@@ -94,10 +96,11 @@ public final class NodeQueues implements AutoCloseable {
         this.lookup = lookup;
         this.peers = peers;
         this.image = image;
+        this.watch = new ImageWatch(image);
         this.limits = limits;
         this.observers = observers;
         this.checked = image.get();
-        this.deadLetters = new DeadLetterWriter(data, peers, image);
+        this.deadLetters = new DeadLetterWriter(data, peers, image, watch);
         this.cores = new LeaderCores(loop, new Host(), new PendingBudget(limits.pendingBytes()), limits.cores());
         coordinator.onEndOfTurn(cores::endOfTurn);
     }
@@ -118,6 +121,7 @@ public final class NodeQueues implements AutoCloseable {
     /** The node calls this for every new image. It never blocks. */
     public void imageChanged() {
         states.imageChanged();
+        watch.imageChanged();
         recheck();
     }
 

@@ -2,15 +2,15 @@
 package io.varve.broker.queue;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.ImageWatch;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.queue.admin.QueueAdmin;
+import io.varve.broker.queue.admin.QueueChecks;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.GroupConfigCatalog;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.Resource;
+import java.util.concurrent.CompletableFuture;
 
 /** The entry point for queues, for both listeners. <i>Thread-safe</i>; no method blocks. */
 public final class QueueOperations {
@@ -33,16 +33,8 @@ public final class QueueOperations {
      */
     public void authorize(Caller caller, String queue) {
         caller.require(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, queue);
-        FeatureLevels.queueRefusal(node.image.get()).ifPresent(refusal -> {
-            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
-        });
-        if (queue.isEmpty() || queue.length() > GroupConfigCatalog.MAX_GROUP_ID_LENGTH) {
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_INVALID_GROUP_ID,
-                    "the name of a queue must have 1 to " + GroupConfigCatalog.MAX_GROUP_ID_LENGTH
-                            + " characters, but this one has " + queue.length(),
-                    "choose another name");
-        }
+        QueueChecks.requireFeature(node.image.get());
+        QueueChecks.requireName(queue);
     }
 
     /**
@@ -74,6 +66,17 @@ public final class QueueOperations {
     /** Returns the calls to other nodes, for operations that any node accepts and the leaders run. */
     public PeerCalls peers() {
         return node.peers;
+    }
+
+    public ImageWatch watch() {
+        return node.watch;
+    }
+
+    /** Runs an action on any thread if the queue has configs now, and loses them before the call completes (Q21). */
+    public void watchConfigs(String queue, CompletableFuture<?> call, Runnable onLost) {
+        if (node.image.get().hasGroupConfig(queue)) {
+            node.watch.during(call, image -> image.hasGroupConfig(queue), onLost);
+        }
     }
 
     /** The broker calls this for every new image. It never blocks. */

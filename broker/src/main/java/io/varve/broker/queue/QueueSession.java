@@ -4,6 +4,7 @@ package io.varve.broker.queue;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.queue.admin.QueueChecks;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.TopicImage;
@@ -92,16 +93,6 @@ public final class QueueSession {
     }
 
     /**
-     * Finds a topic. The permission is checked first, so that a client cannot find out whether a denied topic exists.
-     *
-     * @throws BrokerException if the topic is denied, unknown or internal
-     */
-    public UUID topicId(String name) {
-        caller.require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, name);
-        return requireOrdinary(node.lookup.topic(name)).id();
-    }
-
-    /**
      * Takes records of a partition from now on. Idempotent. While the partition's state is being loaded, it gives nothing.
      *
      * @throws BrokerException if the queue or the topic is denied, the partition is unknown or internal, or this node does not lead it
@@ -121,10 +112,6 @@ public final class QueueSession {
     /** Takes no more records of a partition until it is attached again, but keeps the locks. */
     public void pause(UUID topicId, int partition) {
         node.loop.post(() -> worker.pause(new QueuePartition(queue, topicId, partition)));
-    }
-
-    public void detach(UUID topicId, int partition, Departure departure) {
-        node.loop.post(() -> worker.detach(new QueuePartition(queue, topicId, partition), departure));
     }
 
     /**
@@ -337,17 +324,7 @@ public final class QueueSession {
         client.require(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, queue);
         TopicImage topic = node.topic(partition);
         client.require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic.name());
-        return requireOrdinary(topic);
-    }
-
-    private static TopicImage requireOrdinary(TopicImage topic) {
-        if (topic.internal()) {
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
-                    "topic " + topic.name() + " is internal, and a queue reads only ordinary topics",
-                    "read it with a consumer instead");
-        }
-        return topic;
+        return QueueChecks.requireOrdinary(topic);
     }
 
     /** Takes the grant's references, and charges the quota and the budget. */

@@ -48,7 +48,6 @@ class QueueNamesTest {
 
         assertThat(refusal(node.broker.admin().groupConfigs().storeNativeDefaults(Caller.cluster(), name)))
                 .isEqualTo(GroupConflicts.isConsumerGroup(name));
-        assertThat(refusal(groups.requireNoShareMembers(name))).isEqualTo(GroupConflicts.isConsumerGroup(name));
         groups.deleteShareGroup(name).join();
         assertThat(groups.use(name).join().type()).isEqualTo(GroupUse.Type.CONSUMER);
     }

@@ -20,6 +20,7 @@ import static io.varve.proto.v1.Resource.RESOURCE_GROUP;
 import static io.varve.proto.v1.Resource.RESOURCE_TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.broker.fixture.TestImage;
 import io.varve.broker.queue.TestWorker.Taken;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.FeatureRange;
@@ -84,9 +85,9 @@ class QueueSessionTest extends QueueFixture {
         TestWorker worker = session(user, QUEUE);
 
         assertThat(refused(worker::attach)).isEqualTo(ERROR_REASON_TOPIC_AUTHORIZATION_FAILED);
-        assertThat(refused(() -> worker.session.topicId("missing"))).isEqualTo(ERROR_REASON_TOPIC_AUTHORIZATION_FAILED);
         node.security.allow("ada", OPERATION_READ, RESOURCE_TOPIC, NAME);
-        assertThat(worker.attach().session.topicId(NAME)).isEqualTo(TOPIC);
+        node.fill(0, 1, 10);
+        assertThat(worker.attach().drain(1)).containsExactly(0L);
     }
 
     @Test
@@ -118,7 +119,7 @@ class QueueSessionTest extends QueueFixture {
 
         assertThat(refused(() -> session(Caller.cluster(), ""))).isEqualTo(ERROR_REASON_INVALID_GROUP_ID);
         assertThat(refused(() -> session.attach(TOPIC, 7))).isEqualTo(ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION);
-        assertThat(refused(() -> session.topicId(QueueStates.TOPIC.name())))
+        assertThat(refused(() -> session.attach(TestImage.topicId(QueueStates.TOPIC.name()), 0)))
                 .isEqualTo(ERROR_REASON_INVALID_TOPIC_EXCEPTION);
         node.image.plus(new FeatureRecord(FeatureRange.QUEUES - 1));
         assertThat(refused(() -> session(Caller.cluster(), QUEUE))).isEqualTo(ERROR_REASON_UNSUPPORTED_VERSION);

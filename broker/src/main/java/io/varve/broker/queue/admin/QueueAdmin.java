@@ -15,7 +15,6 @@ import io.varve.broker.security.Caller;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.v1.AlterQueueRequest;
 import io.varve.proto.v1.AlterQueueResponse;
 import io.varve.proto.v1.CreateQueueRequest;
@@ -26,11 +25,9 @@ import io.varve.proto.v1.DeleteQueuesResponse;
 import io.varve.proto.v1.DescribeQueuesRequest;
 import io.varve.proto.v1.DescribeQueuesResponse;
 import io.varve.proto.v1.Error;
-import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ListQueuesRequest;
 import io.varve.proto.v1.ListQueuesResponse;
 import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.RedriveRequest;
 import io.varve.proto.v1.RedriveResponse;
 import io.varve.proto.v1.ResetQueueRequest;
@@ -74,8 +71,8 @@ public final class QueueAdmin {
     }
 
     /**
-     * Precedes a native worker's use of a queue on this node. It stores the native defaults for a queue that has neither configs nor state, and
-     * refuses the name of a consumer group (Q22). If the queue has configs, the future is complete at once.
+     * Precedes a native worker's use of a queue on this node. It stores the native defaults for a queue without configs, unless Kafka's clients
+     * have used it, and refuses the name of a consumer group (Q22). If the queue has configs, the future is complete at once.
      */
     public CompletableFuture<Void> prepareNative(Caller caller, String queue) {
         Error denial = caller.denial(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, queue);
@@ -194,23 +191,12 @@ public final class QueueAdmin {
     }
 
     private void check(List<String> queues) {
-        FeatureLevels.queueRefusal(cluster.image())
-                .ifPresent(
-                        refusal -> { // Q23
-                            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
-                        });
+        QueueChecks.requireFeature(cluster.image());
         if (queues.isEmpty() || queues.size() > MAX_ITEMS) {
             throw AdminErrors.invalid(
                     "the request must name 1 to " + MAX_ITEMS + " queues, but names " + queues.size());
         }
-        for (String queue : queues) {
-            if (queue.isEmpty() || queue.length() > GroupConfigCatalog.MAX_GROUP_ID_LENGTH) {
-                throw new BrokerException(
-                        ErrorReason.ERROR_REASON_INVALID_GROUP_ID,
-                        "the name of a queue must have 1 to " + GroupConfigCatalog.MAX_GROUP_ID_LENGTH
-                                + " characters, but has " + queue.length());
-            }
-        }
+        queues.forEach(QueueChecks::requireName);
     }
 
     private <R> CompletableFuture<R> onCallThread(Caller caller, Supplier<CompletableFuture<R>> operation) {

@@ -59,11 +59,7 @@ record QueueCluster(
                         ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
                         "there is no topic " + name,
                         "list the topics with varve topic list"));
-        if (topic.internal()) {
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION, "a queue cannot read the internal topic " + name);
-        }
-        return topic;
+        return QueueChecks.requireOrdinary(topic);
     }
 
     CompletableFuture<List<StoredQueuePartition>> stored(Caller caller, String queue) {

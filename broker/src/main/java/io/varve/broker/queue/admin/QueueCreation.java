@@ -8,8 +8,6 @@ import io.varve.broker.admin.TopicAdmin;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupUse;
-import io.varve.metadata.command.CommandBody;
-import io.varve.metadata.command.CommandBody.AlterGroupConfigs.Mode;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.PartitionImage;
@@ -32,7 +30,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -63,31 +60,28 @@ final class QueueCreation {
         return cluster.image().hasGroupConfig(queue) || withoutConfigs.contains(queue);
     }
 
+    /**
+     * Kafka's clients create a share group before any state, and such a queue keeps Kafka's defaults. State without a share group and without
+     * configs comes from a native worker that raced with a deletion (Q21), or from one whose configs this node has not received yet.
+     */
     CompletableFuture<Void> prepareNative(Caller caller, String queue) {
         requireBatchLimit();
         return cluster.stored(caller, queue)
                 .thenCompose(stored -> stored.isEmpty()
-                        ? cluster.retrying(caller, () -> configs.storeNativeDefaults(caller, queue))
-                                .thenAccept(config -> {})
-                        : awaitConfigs(caller, queue));
+                        ? CompletableFuture.completedFuture(GroupUse.NONE)
+                        : cluster.use(caller, queue))
+                .thenCompose(use -> use.type() == GroupUse.Type.SHARE
+                        ? rememberWithoutConfigs(queue)
+                        : cluster.retrying(caller, () -> configs.storeNativeDefaults(caller, queue))
+                                .thenAccept(config -> {}));
     }
 
-    /**
-     * The queue has state, and this node knows no configs. Unless Kafka's clients have created it, a worker may just have stored the defaults through
-     * another node. A command that changes nothing makes sure that this node has them before it applies a reset policy.
-     */
-    private CompletableFuture<Void> awaitConfigs(Caller caller, String queue) {
-        var nothing = new CommandBody.AlterGroupConfigs(queue, Mode.MERGE, new TreeMap<>());
-        return cluster.use(caller, queue)
-                .thenCompose(use -> use.type() == GroupUse.Type.SHARE
-                        ? CompletableFuture.<Void>completedFuture(null)
-                        : cluster.context().controller().alterGroupConfigs(nothing))
-                .thenRun(() -> {
-                    if (!cluster.image().hasGroupConfig(queue) && withoutConfigs.add(queue)) {
-                        CompletableFuture.delayedExecutor(REMEMBER_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
-                                .execute(() -> withoutConfigs.remove(queue));
-                    }
-                });
+    private CompletableFuture<Void> rememberWithoutConfigs(String queue) {
+        if (withoutConfigs.add(queue)) {
+            CompletableFuture.delayedExecutor(REMEMBER_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
+                    .execute(() -> withoutConfigs.remove(queue));
+        }
+        return CompletableFuture.completedFuture(null);
     }
 
     // ---- CreateQueue

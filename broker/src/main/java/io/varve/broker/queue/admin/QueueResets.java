@@ -72,7 +72,7 @@ record QueueResets(QueueCluster cluster, QueueDescriptions descriptions, GroupCo
         int workers = before.stream().mapToInt(one -> one.getWorkers()).max().orElse(0);
         return ResetQueueResponse.newBuilder()
                 .addAllResults(results)
-                .setWorkers(Math.max(workers, use.members()))
+                .setWorkers(Math.max(workers, use.type() == GroupUse.Type.SHARE ? use.members() : 0))
                 .build();
     }
 

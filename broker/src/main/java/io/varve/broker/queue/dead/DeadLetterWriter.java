@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.peer.ImageWatch;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.queue.dead.DeadLetter.Omission;
 import io.varve.broker.security.Caller;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -59,18 +61,25 @@ public final class DeadLetterWriter {
     private final DataPlane plane;
     private final PeerCalls peers;
     private final Supplier<MetadataImage> image;
+    private final ImageWatch watch;
     private final Duration planTime;
     private final Duration readTimeout;
     private final AtomicLong inFlightBytes = new AtomicLong();
     private final Map<CompletableFuture<Void>, Runnable> waiting = new LinkedHashMap<>(); // guarded by this
     private int readers; // guarded by this
 
-    public DeadLetterWriter(DataPlane plane, PeerCalls peers, Supplier<MetadataImage> image) {
-        this(plane, peers, image, PLAN_TIME, STEP_TIMEOUT);
+    public DeadLetterWriter(DataPlane plane, PeerCalls peers, Supplier<MetadataImage> image, ImageWatch watch) {
+        this(plane, peers, image, watch, PLAN_TIME, STEP_TIMEOUT);
     }
 
     DeadLetterWriter(
-            DataPlane plane, PeerCalls peers, Supplier<MetadataImage> image, Duration planTime, Duration readTimeout) {
+            DataPlane plane,
+            PeerCalls peers,
+            Supplier<MetadataImage> image,
+            ImageWatch watch,
+            Duration planTime,
+            Duration readTimeout) {
+        this.watch = watch;
         this.planTime = planTime;
         this.readTimeout = readTimeout;
         this.plane = plane;
@@ -240,10 +249,15 @@ public final class DeadLetterWriter {
                             + IN_FLIGHT_BYTES_MAX,
                     "if this persists, check the dead-letter topics with: varve cluster health");
         }
-        return leader == peers.self()
-                ? DeadLetterAppends.append(plane, request)
-                : peers.forward(
-                        leader, request, ForwardBatchResponse.class, STEP_TIMEOUT, Outcome.OUTCOME_INDETERMINATE);
+        if (leader == peers.self()) {
+            return DeadLetterAppends.append(plane, request);
+        }
+        UUID topicId = Uuids.fromBytes(request.getTopicId());
+        return watch.whileLeading(
+                leader,
+                now -> ImageWatch.leads(now, leader, topicId, request.getPartition()),
+                peers.forward(
+                        leader, request, ForwardBatchResponse.class, STEP_TIMEOUT, Outcome.OUTCOME_INDETERMINATE));
     }
 
     private static <T> CompletableFuture<T> limited(CompletableFuture<T> step) {

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * method blocks.
  */
 public final class LeaderRequests {
+    /** The longest wait if a partition was refused, because this node may be about to learn that it leads it. */
+    private static final int RETRY_MILLIS = 100;
+
     private final QueueOperations queues;
     private final Executor calls;
 
@@ -55,7 +58,8 @@ public final class LeaderRequests {
         Refusals refusals = new Refusals();
         QueueSession session = attach(request, refusals);
         waiting.put(request.getId(), session);
-        Duration wait = Duration.ofMillis(request.getMaxWaitMs());
+        Duration wait = Duration.ofMillis(
+                refusals.isIncomplete ? Math.min(request.getMaxWaitMs(), RETRY_MILLIS) : request.getMaxWaitMs());
         return session.fetch(request.getMaxRecords(), GrantDecoder.RESPONSE_BYTES_MAX, wait, false, request.getLockMs())
                 .thenApplyAsync(fetched -> respond(request, session, fetched, refusals.detached), calls);
     }
@@ -92,6 +96,7 @@ public final class LeaderRequests {
             try {
                 session.attach(topicId, partition);
             } catch (BrokerException refusal) {
+                refusals.isIncomplete = true;
                 if (++refused == request.getPartitionsCount()) {
                     session.close(Departure.RETURNED);
                     throw refusal;
@@ -129,6 +134,7 @@ public final class LeaderRequests {
 
     private static final class Refusals implements QueueSession.Listener {
         private volatile @Nullable Error detached; // volatile: set on the queue loop
+        private boolean isIncomplete; // whether a partition could not be attached
 
         @Override
         public void onDetached(UUID topicId, int partition, Error why) {

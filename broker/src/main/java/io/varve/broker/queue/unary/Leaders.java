@@ -2,10 +2,12 @@
 package io.varve.broker.queue.unary;
 
 import com.google.protobuf.Message;
+import io.varve.broker.peer.ImageWatch;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.peer.Scatter;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.TopicImage;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.EndReceiveRequest;
 import io.varve.proto.internal.v1.EndReceiveResponse;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Sends the requests of unary calls to the leaders, of which this node may be one. <i>Thread-safe</i>; no method blocks. */
 final class Leaders {
@@ -33,12 +36,14 @@ final class Leaders {
     private final LeaderRequests local;
     private final PeerCalls peers;
     private final Supplier<MetadataImage> image;
+    private final ImageWatch watch;
     private final Executor calls;
 
-    Leaders(LeaderRequests local, PeerCalls peers, Supplier<MetadataImage> image, Executor calls) {
+    Leaders(LeaderRequests local, PeerCalls peers, Supplier<MetadataImage> image, ImageWatch watch, Executor calls) {
         this.local = local;
         this.peers = peers;
         this.image = image;
+        this.watch = watch;
         this.calls = calls;
     }
 
@@ -46,6 +51,21 @@ final class Leaders {
         return node == peers.self()
                 ? local.receive(request)
                 : forward(node, request, ForwardReceiveResponse.class, TIMEOUT.plusMillis(request.getMaxWaitMs()));
+    }
+
+    /** Runs an action once, on any thread, if a partition of the topic gets another leader before the call completes. */
+    void watch(String topic, CompletableFuture<?> call, Runnable onChange) {
+        TopicImage before = image.get().topic(topic).orElse(null);
+        watch.during(call, now -> haveSameLeaders(before, now.topic(topic).orElse(null)), onChange);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Images share the topics that have not changed.
+    private static boolean haveSameLeaders(@Nullable TopicImage before, @Nullable TopicImage now) {
+        return before == now || (before != null && now != null && leaders(before).equals(leaders(now)));
+    }
+
+    private static List<Integer> leaders(TopicImage topic) {
+        return topic.partitions().stream().map(PartitionImage::leader).toList();
     }
 
     /** If this fails or overtakes its request, that request ends with its wait. */
@@ -82,13 +102,21 @@ final class Leaders {
                 .build();
         CompletableFuture<ForwardAcknowledgeResponse> response = node == Scatter.LOCAL
                 ? local.acknowledge(request)
-                : forward(node, request, ForwardAcknowledgeResponse.class, TIMEOUT);
+                : watch.whileLeading(
+                        node,
+                        now -> leadsAny(now, node, ranges),
+                        forward(node, request, ForwardAcknowledgeResponse.class, TIMEOUT));
         return response.thenApply(answer -> {
             List<AcknowledgementResult> results =
                     new ArrayList<>(Collections.nCopies(ranges.size(), AcknowledgementResult.getDefaultInstance()));
             answer.getRefusedList().forEach(refused -> results.set(refused.getIndex(), failed(refused.getError())));
             return results;
         });
+    }
+
+    private static boolean leadsAny(MetadataImage now, int node, List<AckRange> ranges) {
+        return ranges.stream()
+                .anyMatch(one -> ImageWatch.leads(now, node, Uuids.fromBytes(one.getTopicId()), one.getPartition()));
     }
 
     /** A peer call that starts on the thread of a client's call is cancelled with it, and would lose the locks in its response. */

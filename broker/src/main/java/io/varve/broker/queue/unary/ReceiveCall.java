@@ -113,8 +113,24 @@ public final class ReceiveCall implements AutoCloseable {
         }
         var timer = resources.timers().schedule(this::timeUp, waitMillis + graceMillis, TimeUnit.MILLISECONDS);
         var unused = response.whenComplete((result, failure) -> timer.cancel(false));
+        watchLeaders();
         ask(true);
         resources.schedule(() -> ask(false), HEAD_START_MILLIS);
+    }
+
+    private void watchLeaders() {
+        leaders.watch(request.getTopic(), response, () -> resources.schedule(this::askAgain, 0));
+    }
+
+    /** The open requests name the partitions that their nodes led before, and a replaced leader may never answer. */
+    private void askAgain() {
+        watchLeaders();
+        Map<Integer, Long> open;
+        synchronized (this) {
+            open = Map.copyOf(asked);
+        }
+        open.forEach(leaders::end);
+        ask(false);
     }
 
     void fail(Error error) {

@@ -6,6 +6,7 @@ import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.queue.QueueOperations;
+import io.varve.broker.queue.admin.QueueChecks;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
@@ -40,7 +41,7 @@ public final class UnaryQueues {
         Executor calls = plane.resources().calls();
         this.queues = queues;
         this.plane = plane;
-        this.leaders = new Leaders(new LeaderRequests(queues, calls), peers, image, calls);
+        this.leaders = new Leaders(new LeaderRequests(queues, calls), peers, image, queues.watch(), calls);
     }
 
     /** Starts a call, which the listener must close or cancel. */
@@ -78,13 +79,7 @@ public final class UnaryQueues {
             throw AckRanges.invalid("max_wait_ms must be 0 or more, but is " + request.getMaxWaitMs());
         }
         AckRanges.checkLock(request.getLockMs());
-        TopicImage topic = plane.lookup().topic(request.getTopic());
-        if (topic.internal()) {
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
-                    "topic " + topic.name() + " is internal, and a queue reads only ordinary topics",
-                    "read it with a consumer instead");
-        }
+        QueueChecks.requireOrdinary(plane.lookup().topic(request.getTopic()));
     }
 
     /** The future completes on any thread, when every acknowledgement is committed or has failed (Q5). */

@@ -10,6 +10,7 @@ import static io.varve.broker.queue.admin.AdminFixture.root;
 import static io.varve.broker.queue.admin.AdminFixture.take;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
 
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.queue.QueueSession;
@@ -55,6 +56,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestPartition;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestTopic;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -198,8 +202,20 @@ class QueueAdminTest {
     }
 
     @Test
-    void shouldStoreTheNativeDefaultsOnlyForAQueueWithoutConfigsAndState() {
+    void shouldStoreTheNativeDefaultsUnlessKafkasClientsHaveUsedTheQueue() {
         commitAsConsumerGroup("readers");
+        var shareGroup = new AlterShareGroupOffsetsRequestData().setGroupId("from-kafka");
+        shareGroup
+                .topics()
+                .add(new AlterShareGroupOffsetsRequestTopic()
+                        .setTopicName(TOPIC)
+                        .setPartitions(List.of(new AlterShareGroupOffsetsRequestPartition())));
+        fixture.cluster
+                .broker
+                .groups()
+                .forShareMember(root(), "from-kafka", List.of())
+                .write("from-kafka", shard -> shard.shares().prepareReset(shareGroup))
+                .join();
         admin.resetOrCreateQueue(root(), resetTo(3).setQueue("from-kafka").build())
                 .join();
         fixture.node.security.allow("worker", Operation.OPERATION_READ, Resource.RESOURCE_GROUP, QUEUE);
@@ -368,6 +384,31 @@ class QueueAdminTest {
         assertThat(delete().getError().getReason()).isEqualTo(ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND);
         fixture.create();
         assertThat(take(fixture.worker(), 1)).containsExactly(0L);
+    }
+
+    @Test
+    void shouldGiveTheNativeDefaultsToStateThatAWorkerCreatedJustAfterADeletion() {
+        fixture.create();
+        assertThat(delete().hasError()).isFalse();
+        fixture.worker();
+        await().until(() -> !fixture.describe(root(), QUEUE).hasError());
+
+        admin.prepareNative(root(), QUEUE).join();
+
+        assertThat(image().groupConfig(QUEUE)).isEqualTo(GroupConfig.NATIVE_DEFAULTS);
+    }
+
+    @Test
+    void shouldDeleteAQueueButNotTheConsumerGroupThatGotItsNameAtTheSameMoment() {
+        commitAsConsumerGroup(QUEUE);
+        fixture.node.image.plus(new MetadataRecord.GroupConfigRecord(QUEUE, GroupConfig.NATIVE_DEFAULTS));
+        admin.resetQueue(root(), resetTo(3).build()).join();
+        commitAsConsumerGroup(QUEUE);
+
+        assertThat(delete().hasError()).isFalse();
+
+        assertThat(image().groupConfigs()).isEmpty();
+        assertThat(delete().getError().getMessage()).isEqualTo("mailers is a consumer group, not a queue");
     }
 
     @Test

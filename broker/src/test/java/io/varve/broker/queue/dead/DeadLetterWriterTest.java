@@ -4,19 +4,24 @@ package io.varve.broker.queue.dead;
 import static io.varve.broker.fixture.TestProducer.refusal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.data.AppendOptions;
 import io.varve.broker.data.ReadSession;
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.fixture.SilentPeers;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestPeers;
 import io.varve.broker.fixture.TestProducer;
+import io.varve.broker.peer.ImageWatch;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.MetadataRecord;
+import io.varve.metadata.image.PartitionImage;
 import io.varve.proto.Uuids;
 import io.varve.proto.coordinator.v1.DeadLetterBatch;
 import io.varve.proto.internal.v1.ForwardBatchRequest;
@@ -55,6 +60,7 @@ class DeadLetterWriterTest {
 
     private final TestPeers peers = new TestPeers();
     private TestDataPlane node;
+    private ImageWatch watch;
     private DeadLetterWriter writer;
 
     @BeforeEach
@@ -63,7 +69,8 @@ class DeadLetterWriterTest {
         setup.tailBytes = 0; // Dead records are rarely the newest ones.
         node = new TestDataPlane(directory, setup);
         node.image.plus(new MetadataRecord.GroupConfigRecord("mailers", GroupConfig.NATIVE_DEFAULTS));
-        writer = new DeadLetterWriter(node.plane, peers, node.image, Duration.ofMinutes(1), Duration.ofMinutes(1));
+        watch = new ImageWatch(node.image);
+        writer = writer(Duration.ofMinutes(1), Duration.ofMinutes(1));
     }
 
     @AfterEach
@@ -114,7 +121,7 @@ class DeadLetterWriterTest {
             last = writer.plan(SOURCE, "dlq", dead(offset), last).join();
             writer.copy(SOURCE, last, dead(offset)).join();
         }
-        new DeadLetterWriter(node.plane, peers, node.image)
+        new DeadLetterWriter(node.plane, peers, node.image, watch)
                 .copy(SOURCE, first, dead(0, 1))
                 .join();
 
@@ -275,7 +282,7 @@ class DeadLetterWriterTest {
         appendMalformed(100);
         produce(text("after"));
         List<DeadRecord> records = dead(LongStream.rangeClosed(0, 100).toArray());
-        var hurried = new DeadLetterWriter(node.plane, peers, node.image, Duration.ZERO, Duration.ofSeconds(10));
+        var hurried = writer(Duration.ZERO, Duration.ofSeconds(10));
 
         DeadLetterBatch ofOneRead = hurried.plan(SOURCE, "dlq", records, null).join();
         write(records);
@@ -291,7 +298,7 @@ class DeadLetterWriterTest {
         node.fill(1, 201, 10);
         List<DeadRecord> records = dead(0, 1, 100, 200);
         DeadLetterBatch stored = writer.plan(SOURCE, "dlq", records, null).join();
-        var hurried = new DeadLetterWriter(node.plane, peers, node.image, Duration.ZERO, Duration.ofSeconds(10));
+        var hurried = writer(Duration.ZERO, Duration.ofSeconds(10));
 
         DeadLetterBatch planned = hurried.plan(SOURCE, "dlq", records, null).join();
         hurried.copy(SOURCE, stored, records).join();
@@ -304,7 +311,7 @@ class DeadLetterWriterTest {
     void shouldNotCountTheWaitForATurnAgainstACore() throws Exception {
         target(1, Map.of());
         node.fill(1, 3, 10);
-        var impatient = new DeadLetterWriter(node.plane, peers, node.image, Duration.ZERO, Duration.ofSeconds(1));
+        var impatient = writer(Duration.ZERO, Duration.ofSeconds(1));
         node.cold.pause();
         var plans = Stream.generate(() -> impatient.plan(SOURCE, "dlq", dead(0), null))
                 .limit(5)
@@ -317,6 +324,30 @@ class DeadLetterWriterTest {
                         .map(plan ->
                                 plan.handle((batch, failure) -> failure == null).join()))
                 .containsExactlyInAnyOrder(false, false, false, false, true);
+    }
+
+    @Test
+    void shouldEndACopyToASilentLeaderAsSoonAsItIsReplaced() throws Exception {
+        UUID target = target(2, Map.of());
+        node.fill(1, 1, 10);
+        SilentPeers silent = new SilentPeers();
+        DeadLetterBatch batch = writer.plan(SOURCE, "dlq", dead(0), null).join();
+        var copy = new DeadLetterWriter(node.plane, silent, node.image, watch).copy(SOURCE, batch, dead(0));
+        silent.called.join();
+
+        PartitionImage before = node.image.get().partition(target, 0).orElseThrow();
+        node.image.plus(new MetadataRecord.PartitionRecord(
+                target,
+                before.nextAssignment(
+                        before.assignment(), before.inSync(), new PartitionImage.Leadership(1, 9), before.minIsr())));
+        watch.imageChanged();
+
+        assertThat(BrokerException.errorOf(catchThrowable(copy::join)).getMessage())
+                .isEqualTo("node 2 was replaced as the leader before it answered");
+    }
+
+    private DeadLetterWriter writer(Duration planTime, Duration readTimeout) {
+        return new DeadLetterWriter(node.plane, peers, node.image, watch, planTime, readTimeout);
     }
 
     private UUID target(int leader, Map<String, String> configs) throws Exception {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Message;
 import io.varve.broker.data.AppendOptions;
+import io.varve.broker.fixture.SilentPeers;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestDataPlane;
@@ -15,6 +16,7 @@ import io.varve.broker.security.Caller;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.MetadataRecord;
+import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.EndReceiveRequest;
 import io.varve.proto.internal.v1.ForwardAcknowledgeRequest;
 import io.varve.proto.internal.v1.ForwardReceiveRequest;
@@ -27,6 +29,7 @@ import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.ReceiveRequest;
 import io.varve.proto.v1.ReceiveResponse;
 import io.varve.proto.v1.ReceivedRecord;
@@ -282,6 +285,46 @@ class UnaryQueuesTest {
         assertThat(acknowledge(decide(held, AckAction.ACK_ACTION_ACCEPT)))
                 .singleElement()
                 .matches(result -> result.getError().getRetriable());
+    }
+
+    @Test
+    void shouldNotWaitForASilentLeaderOnceItIsReplaced() throws Exception {
+        append(TestBatch.of(1, 10));
+        var accept = AcknowledgeRequest.newBuilder()
+                .setQueue(QUEUE)
+                .addAcknowledgements(decide(receive(request()).get(0), AckAction.ACK_ACTION_ACCEPT));
+        SilentPeers peers = new SilentPeers();
+        unary = new UnaryQueues(here.broker.broker.queues(), here.data.plane, peers, here.data.image);
+        here.data.leader(2);
+        here.broker.queues.imageChanged();
+        soon().until(() -> here.sum(any -> 1) == 0);
+
+        try (ReceiveCall call = call(request())) {
+            peers.called.join();
+            var acknowledged = unary.acknowledge(caller, accept.build());
+            here.data.leader(1);
+            here.broker.queues.imageChanged();
+
+            assertThat(acknowledged.get().getResults(0).getError())
+                    .extracting(Error::getRetriable, Error::getOutcome)
+                    .containsExactly(true, Outcome.OUTCOME_INDETERMINATE);
+            assertThat(offsets(call.response().get().getRecordsList())).containsExactly(0L);
+        }
+    }
+
+    @Test
+    void shouldNotWaitLongAtALeaderThatDoesNotKnowYetThatItLeadsAPartition() throws Exception {
+        here.data.leader(1, 2);
+        var requests = new LeaderRequests(
+                here.broker.broker.queues(), here.data.plane.resources().calls());
+        var request = ForwardReceiveRequest.newBuilder()
+                .setQueue(QUEUE)
+                .setTopicId(Uuids.toBytes(TestDataPlane.TOPIC))
+                .addAllPartitions(List.of(0, 1))
+                .setMaxRecords(1)
+                .setMaxWaitMs(Integer.MAX_VALUE);
+
+        assertThat(requests.receive(request.build()).get().getRecordsList()).isEmpty();
     }
 
     /** Moves partition 1 to another broker, whose answers with records complete {@code acquired} and wait for the gate. */

@@ -33,6 +33,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +63,7 @@ final class WorkStream extends DataStream<WorkRequest, WorkBatches, WorkStream.O
     private final QueueOperations queues;
     private final Caller caller = CallContext.caller();
     private final Queue<Outgoing> unsent = new ArrayDeque<>(); // taken from the mailbox
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private @Nullable QueueSession session;
     private @Nullable ReadSession remainder; // charges what gRPC still holds after the session is closed
     private int lockMillis;
@@ -109,9 +111,20 @@ final class WorkStream extends DataStream<WorkRequest, WorkBatches, WorkStream.O
         AckRanges.checkLock(start.getLockMs());
         lockMillis = start.getLockMs();
         isPreparing = true;
+        String queue = start.getQueue();
         var unused = queues.admin()
-                .prepareNative(caller, start.getQueue()) // Q22
+                .prepareNative(caller, queue) // Q22
+                .thenRun(() -> queues.watchConfigs(queue, ended, () -> mailbox.later(() -> restart(queue))))
                 .whenComplete((done, failure) -> mailbox.later(() -> prepared(failure)));
+    }
+
+    /** Q21: the worker would continue with Kafka's defaults, which discard records. Its next stream stores the native ones. */
+    private void restart(String queue) {
+        leave(Departure.RETURNED);
+        fail(
+                ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH,
+                "queue " + queue + " was deleted or has lost its configs",
+                "open a new stream, which creates the queue again");
     }
 
     private void prepared(@Nullable Throwable failure) {
@@ -294,6 +307,7 @@ final class WorkStream extends DataStream<WorkRequest, WorkBatches, WorkStream.O
     /** A lost stream is a failure of its records (Q7), but the end of their leader is not (Q8). */
     @Override
     void release() {
+        ended.complete(null);
         leave(isNodeStopping ? Departure.RETURNED : Departure.LOST);
         drain();
     }

@@ -10,6 +10,7 @@ import io.grpc.ClientCall;
 import io.grpc.Status;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestDataPlane;
+import io.varve.broker.security.Caller;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.proto.Uuids;
@@ -152,6 +153,19 @@ class QueueServicesTest {
 
         assertThat(stopped.answers.status().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
         assertThat(nextRange()).isEqualTo(granted(0, 2));
+    }
+
+    @Test
+    void shouldRestartAWorkerWhoseQueueLosesItsConfigsSoThatItStoresTheNativeDefaults() {
+        node.fill(0, 1, 10);
+        Worker worker = new Worker().attach(0).credit(1);
+        worker.take(1);
+
+        broker.broker.admin().groupConfigs().delete(Caller.cluster(), QUEUE).join();
+
+        assertThat(worker.answers.error().getRetriable()).isTrue();
+        assertThat(nextRange()).isEqualTo(granted(0, 1));
+        assertThat(node.image.get().groupConfig(QUEUE)).isEqualTo(GroupConfig.NATIVE_DEFAULTS);
     }
 
     @Test
