@@ -128,7 +128,7 @@ public final class QueueSession {
      * Acquires records once, with at most one entry for each partition. The future completes as soon as there are records or a partition was
      * detached, when the wait is over, or when another fetch begins. It never fails, and nothing is acquired after it.
      *
-     * @param maxBytes the fetch ends with the batch that reaches this size
+     * @param maxBytes only the first batch may exceed this size
      * @param finishesBatch whether the fetch may exceed {@code maxRecords} to include the rest of a batch
      * @param lockMillis 0 for the queue's lock duration
      */

@@ -184,13 +184,14 @@ final class Dispatcher {
         for (long first = nextCached(0); first >= 0 && records < limit && !isSuspect; ) {
             Run run = Objects.requireNonNull(table.from(table.ready, first));
             QueueBatch batch = Objects.requireNonNull(cache.from(first));
-            boolean mayBeAlone = records == 0 && demand.takesSuspect() && !(run.wasAbandoned && holdsAbandoned);
+            boolean mayBeAlone = records == 0 && demand.isAlone() && !(run.wasAbandoned && holdsAbandoned);
             if (run.failures >= SUSPECT_FAILURES && !mayBeAlone) { // Q7
                 first = nextCached(run.last + 1);
                 continue;
             }
             if (batches.isEmpty() || batches.get(batches.size() - 1) != batch) {
-                if (records >= wanted || (records > 0 && bytes >= demand.bytes())) {
+                boolean fits = bytes + batch.sizeBytes() <= demand.bytes() || (records == 0 && demand.isAlone());
+                if (records >= wanted || !fits) {
                     break;
                 }
                 batches.add(batch);

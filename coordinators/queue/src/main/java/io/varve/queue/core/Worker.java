@@ -10,12 +10,12 @@ public interface Worker {
      * What a worker can take now.
      *
      * @param records 0 for nothing; the core then asks again only after {@link QueueCore#wake}
-     * @param bytes the grant ends with the batch that reaches this size
+     * @param bytes only the first batch of a grant that is sent alone may exceed this size
      * @param finishesBatch whether the grant may exceed {@code records} to include the rest of its last batch
-     * @param takesSuspect false if the grant would be combined with others, so that a record could not be sent alone (Q7)
+     * @param isAlone false if the grant would be combined with others, so that a record could not be sent alone (Q7)
      * @param lockMillis 0 for the queue's lock duration
      */
-    record Demand(int records, long bytes, boolean finishesBatch, boolean takesSuspect, int lockMillis) {
+    record Demand(int records, long bytes, boolean finishesBatch, boolean isAlone, int lockMillis) {
         public static final Demand NONE = new Demand(0, 0, false, false, 0);
     }
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * share, or by one {@link #fetch} at a time. It checks no ACLs. <i>Confined to the queue loop.</i>
  */
 public final class WorkerSession {
-    /** The size at which a streamed grant ends. */
+    /** Only the first batch of a streamed grant may exceed this size. */
     static final long GRANT_BYTES = 1 << 20;
 
     /** The connection of a session. Its methods are called on the queue loop, and must not call the session. */
@@ -41,7 +41,7 @@ public final class WorkerSession {
 
     /**
      * @param records the most records of all partitions together
-     * @param bytes the fetch ends with the batch that reaches this size
+     * @param bytes only the first batch may exceed this size
      * @param finishesBatch whether the fetch may exceed {@code records} to include the rest of a batch
      * @param lockMillis 0 for the queue's lock duration
      */

@@ -117,6 +117,18 @@ class ShareFetchTest {
     }
 
     @Test
+    void shouldExceedMaxBytesOnlyWithTheFirstBatch() throws IOException {
+        produce(5);
+        produce(5);
+        produce(5);
+        int batchBytes = RecordRequests.batch(Compression.NONE, new long[5]).remaining();
+
+        assertThat(first.take(first.fetch(0).setMaxBytes(1))).containsExactly("0..4#1");
+        assertThat(first.take(first.fetch().setMaxBytes(2 * batchBytes - 1))).containsExactly("5..9#1");
+        assertThat(first.take(first.fetch().setMaxBytes(2 * batchBytes))).containsExactly("10..19#1");
+    }
+
+    @Test
     void shouldAcknowledgeAndWaitForRecordsInOneRequest() throws IOException {
         first.ask(first.fetch(0));
         first.connection.send(first.version, first.version, first.fetchAfter(0, 4, ACCEPT));
