@@ -29,7 +29,7 @@ final class AcksStay extends QueueInvariant {
                     end,
                     "is unread again, after the end offset " + before.head().getEndOffset() + " was stored");
         }
-        for (long offset : after.unfinished().keySet()) {
+        for (long offset : after.changed().keySet()) {
             if (before.isDone(offset) || (before.isDead(offset) && !after.isDead(offset))) {
                 fail(
                         history,

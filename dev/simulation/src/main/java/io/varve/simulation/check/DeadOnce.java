@@ -9,7 +9,7 @@ final class DeadOnce extends QueueInvariant {
 
     @Override
     void stored(QueueHistory history, QueueHistory.State before, QueueHistory.State after) {
-        for (long offset : after.unfinished().keySet()) {
+        for (long offset : after.changed().keySet()) {
             QueueTruth.Stored record =
                     after.isDead(offset) && history.everDead.add(offset) ? truth.record(history.log, offset) : null;
             if (record != null && !history.mayBeDead(offset, record.batchId())) {

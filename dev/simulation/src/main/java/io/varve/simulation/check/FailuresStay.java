@@ -14,7 +14,7 @@ final class FailuresStay extends QueueInvariant {
     @Override
     void stored(QueueHistory history, QueueHistory.State before, QueueHistory.State after) {
         int limit = history.settings.deliveryLimit();
-        after.unfinished().forEach((offset, run) -> {
+        after.changed().forEach((offset, run) -> {
             int failures = run.getFailures();
             if (failures < before.failures(offset)) {
                 fail(history, offset, "had " + before.failures(offset) + " failures, and has " + failures + " now");

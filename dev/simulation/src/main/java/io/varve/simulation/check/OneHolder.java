@@ -69,7 +69,7 @@ final class OneHolder extends QueueInvariant {
 
     @Override
     void stored(QueueHistory history, QueueHistory.State before, QueueHistory.State after) {
-        after.unfinished().forEach((offset, run) -> {
+        after.changed().forEach((offset, run) -> {
             if (run.getState() == StoredState.STORED_STATE_ACQUIRED) {
                 Receipt receipt = new Receipt(run.getLockEpoch(), run.getAcquisition());
                 storedLocks.add(new StoredLock(new Place(history.partition, offset), receipt));

@@ -34,8 +34,9 @@ final class QueueHistory {
      * The state that one record of the head has committed.
      *
      * @param unfinished the run of each unfinished offset
+     * @param changed those of them whose run is new, or differs from the previous state's
      */
-    record State(QueueHead head, NavigableMap<Long, StoredRun> unfinished) {
+    record State(QueueHead head, NavigableMap<Long, StoredRun> unfinished, Map<Long, StoredRun> changed) {
         boolean isDone(long offset) {
             return offset < head.getEndOffset() && !unfinished.containsKey(offset);
         }
@@ -107,18 +108,23 @@ final class QueueHistory {
 
     State headCommitted(QueueHead head) {
         NavigableMap<Long, StoredRun> unfinished = new TreeMap<>();
+        Map<Long, StoredRun> changed = new TreeMap<>();
+        Map<Long, StoredRun> before = state == null ? Map.of() : state.unfinished();
         pages.forEach((number, page) -> {
             for (StoredRun run : page.getRunsList()) {
                 long first = number * PAGE_OFFSETS + run.getFirst();
                 for (long offset = first; offset < Math.min(first + run.getCount(), head.getEndOffset()); offset++) {
                     unfinished.put(offset, run);
+                    if (!run.equals(before.get(offset))) {
+                        changed.put(offset, run);
+                    }
                 }
             }
         });
         if (state == null) {
             startOffset = head.getEndOffset();
         }
-        state = new State(head, unfinished);
+        state = new State(head, unfinished, changed);
         return state;
     }
 

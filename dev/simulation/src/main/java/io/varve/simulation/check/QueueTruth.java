@@ -190,6 +190,11 @@ final class QueueTruth {
     }
 
     private boolean isUnclean(String topic, int partition) {
-        return topicIds.getOrDefault(topic, Set.of()).stream().anyMatch(id -> isUnclean(new LogId(id, partition)));
+        for (UUID id : topicIds.getOrDefault(topic, Set.of())) {
+            if (isUnclean(new LogId(id, partition))) {
+                return true;
+            }
+        }
+        return false;
     }
 }

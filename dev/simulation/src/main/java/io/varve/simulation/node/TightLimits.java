@@ -4,6 +4,7 @@ package io.varve.simulation.node;
 import io.varve.group.GroupSettings;
 import io.varve.metadata.image.TopicImage;
 import io.varve.node.partition.TopicSettings;
+import io.varve.queue.state.QueueStates;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.leader.LeaderSettings;
 import io.varve.replication.link.LinkSettings;
@@ -26,6 +27,9 @@ final class TightLimits {
 
     private static final long STAGED_BYTES_MAX = 64 << 10;
     private static final int SEGMENT_BYTES = 2 << 10;
+
+    /** The batches of queue state are ten times as large as others, and each would nearly fill a segment. */
+    private static final int STATE_SEGMENT_BYTES = 32 << 10;
 
     /** Short enough that followers which were away for a while find nothing to go on from. */
     private static final Duration SEGMENT_AGE = Duration.ofSeconds(5);
@@ -60,7 +64,7 @@ final class TightLimits {
         boolean isKept = topic.internal() || QueueTraffic.TOPICS.contains(topic.name());
         LogSettings log = new LogSettings(
                 durability,
-                SEGMENT_BYTES,
+                topic.name().equals(QueueStates.TOPIC.name()) ? STATE_SEGMENT_BYTES : SEGMENT_BYTES,
                 SEGMENT_AGE,
                 0,
                 LogSettings.DEFAULT.maxBatchBytes(),
