@@ -179,6 +179,9 @@ def measure(bench: Bench, system: System, name: str, number: int, scale: float) 
     if row.kills:
         options["kill"] = pids[victim]
     java = ["java", "-Xmx2g", "-XX:+UseParallelGC", "-Dio.netty.leakDetection.level=disabled", "-cp", class_path()]
+    if row.workload != "drain" or row.max_records == 1:
+        # With so few records the C2 compiler does not finish within a run, and only takes the cores from the nodes.
+        java += ["-XX:TieredStopAtLevel=1"]
     # A client logs the loss of a node, and the output must be the result alone.
     java += ["-Dslf4j.provider=org.slf4j.nop.NOPServiceProvider", "-Dslf4j.internal.verbosity=ERROR"]
     command = [*java, "QueueLoad", row.workload, *target(system), topic, ",".join(map(str, pids))]
