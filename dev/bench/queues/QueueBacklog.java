@@ -74,7 +74,7 @@ final class QueueBacklog {
         System.out.printf(Locale.ROOT, "%,d %s records%n", records, isRetrying ? "retrying" : "delayed");
         create(Map.of());
         printHeaps("before");
-        start(Duration.ofSeconds(40 + records / 4000));
+        start(Duration.ofSeconds(30 + records / 8000));
         awaitBeforeDue(
                 "all records wait", () -> delayed() == records && (!isRetrying || confirmedRetries.get() >= records));
         printHeaps("while all wait");
@@ -104,7 +104,7 @@ final class QueueBacklog {
                 PARTITIONS,
                 limit);
         create(Map.of("queue.max.pending", Integer.toString(limit)));
-        start(Duration.ofSeconds(20 + records / 4000));
+        start(Duration.ofSeconds(20 + records / 8000));
         awaitBeforeDue(
                 "every partition stops at the limit",
                 () -> PARTITIONS
