@@ -31,8 +31,6 @@ final class QueueBacklog {
     private static final String NAME = "backlog";
     private static final int PARTITIONS = 6;
     private static final int VALUE_BYTES = 100;
-    /** A retry is a delay that the leader adds to its own reading of the clock. */
-    private static final long CLOCK_TOLERANCE_MILLIS = 100;
 
     private final boolean isRetrying;
     private final int records;
@@ -172,7 +170,7 @@ final class QueueBacklog {
                         && delivery.deliveryCount() == 1
                         && confirmedRetries.get() < records) {
                     delivery.retryAfter(Duration.ofMillis(earlyMillis)).thenRun(confirmedRetries::incrementAndGet);
-                } else if (earlyMillis > CLOCK_TOLERANCE_MILLIS) {
+                } else if (earlyMillis > 0) {
                     throw new IllegalStateException("record " + number + " was delivered " + earlyMillis + " ms early");
                 } else {
                     ledger.process(number);

@@ -41,11 +41,11 @@ public interface Loop extends AutoCloseable {
     void schedule(long delayNanos, Runnable event);
 
     /**
-     * Returns the monotonic time at which this turn began. Only differences are meaningful. Only an event may call it.
+     * Returns a monotonic time between the beginning of this turn and that of this event. Only differences are meaningful. Only an event may call it.
      */
     long nowNanos();
 
-    /** Returns the time at which this turn began, in milliseconds since 1970. Only an event may call it. */
+    /** Returns the same time in milliseconds since 1970. Only an event may call it. */
     long nowMillis();
 
     /** Throws {@link IllegalStateException} unless it is called from an event of this loop. */

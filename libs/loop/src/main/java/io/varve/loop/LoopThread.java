@@ -137,9 +137,11 @@ public final class LoopThread implements Loop {
             events++;
         }
         for (Runnable event; events < TURN_EVENTS && (event = queue.poll()) != null; events++) {
+            readClock(); // The event may be younger than the turn, and a delay that it asks for must not end early.
             guarded(event);
         }
         if (events > 0) {
+            readClock();
             guarded(endOfTurn);
         }
     }

@@ -46,6 +46,18 @@ class LoopThreadTest {
     }
 
     @Test
+    void shouldNotShowAnEventATimeFromBeforeItWasPosted() {
+        Loop loop = started();
+        CompletableFuture<Long> age = new CompletableFuture<>();
+        loop.post(() -> {
+            long posted = System.nanoTime();
+            loop.post(() -> age.complete(loop.nowNanos() - posted));
+        });
+        assertThat(age.join()).isNotNegative();
+        loop.close();
+    }
+
+    @Test
     void shouldWakeUpForEveryEventAfterHavingSlept() throws InterruptedException {
         Loop loop = started();
         for (int i = 0; i < 5_000; i++) {
