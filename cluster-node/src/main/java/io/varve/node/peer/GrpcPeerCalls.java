@@ -94,7 +94,9 @@ public final class GrpcPeerCalls implements PeerCalls {
 
             @Override
             public void onCompleted() {
-                onError(new IllegalStateException("it ended the call without a response"));
+                if (!response.isDone()) {
+                    onError(new IllegalStateException("it ended the call without a response"));
+                }
             }
         });
         return response;
