@@ -111,7 +111,8 @@ class MockQueueConsumerTest {
     void shouldDeliverARecordAfterAdvancingByExactlyItsDelay() {
         Duration delay = Duration.ofHours(1);
         for (int i = 0; i < 100; i++) {
-            queue.add(ProducerRecord.of("jobs", "k", "v").deliverAt(Instant.now().plus(delay)));
+            queue.add(
+                    ProducerRecord.of("jobs", "k", "v").deliverAt(Instant.now().plus(delay)));
         }
 
         queue.advance(delay);

@@ -61,7 +61,8 @@ final class Leaders {
 
     @SuppressWarnings("ReferenceEquality") // Images share the topics that have not changed.
     private static boolean haveSameLeaders(@Nullable TopicImage before, @Nullable TopicImage now) {
-        return before == now || (before != null && now != null && leaders(before).equals(leaders(now)));
+        return before == now
+                || (before != null && now != null && leaders(before).equals(leaders(now)));
     }
 
     private static List<Integer> leaders(TopicImage topic) {

@@ -289,7 +289,8 @@ final class Worker implements Cluster.News {
 
     /** Waits for the confirmations, returns all other records, and ends the streams. */
     void close() {
-        // An interrupt is often the very reason to close. Without the waits, the nodes would see a lost connection (Q7).
+        // An interrupt is often the very reason to close. Without the waits, the nodes would see a lost connection
+        // (Q7).
         boolean wasInterrupted = Thread.interrupted();
         lock();
         try {

@@ -83,7 +83,8 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
         var unused = acknowledged.thenAcceptBoth(
                 fetched,
                 (results, records) -> call.connection().execute(() -> {
-                    int count = results.size() + records.size() + session.failures().size();
+                    int count =
+                            results.size() + records.size() + session.failures().size();
                     Response response = new Response(sessions.lockMillis(key), count);
                     results.forEach(response::addAcknowledged);
                     records.forEach(acquired -> response.addRecords(session, acquired));

@@ -323,7 +323,8 @@ class ShareFetchTest {
     void shouldRefuseARequestWithTooManyPartitionsOrTopicsAndKeepItsSession(short version) throws IOException {
         first.version = version;
         first.ask(first.fetch(0));
-        var partitions = first.fetch(IntStream.rangeClosed(0, ShareRequestParser.PARTITIONS_MAX).toArray());
+        var partitions = first.fetch(
+                IntStream.rangeClosed(0, ShareRequestParser.PARTITIONS_MAX).toArray());
         var topics = first.acknowledgement(0, 4, ACCEPT)
                 .setTopics(new AcknowledgeTopicCollection(2 * ShareRequestParser.PARTITIONS_MAX));
         for (int i = 0; i <= ShareRequestParser.PARTITIONS_MAX; i++) {
@@ -341,7 +342,8 @@ class ShareFetchTest {
     @Test
     void shouldAnswerARequestWhosePartitionsCollideInKafkasHashTable() throws IOException {
         int count = ShareRequestParser.PARTITIONS_MAX;
-        int[] colliding = IntStream.range(0, count).map(i -> i * (2 * count + 1)).toArray();
+        int[] colliding =
+                IntStream.range(0, count).map(i -> i * (2 * count + 1)).toArray();
 
         assertThat(first.error(first.fetch(colliding).setMaxRecords(0))).isEqualTo(Errors.NONE);
     }
