@@ -51,8 +51,14 @@ class ShareMembershipTest {
     @Test
     void shouldDescribeAndListAMemberWithTheTimingOfItsGroup() throws Exception {
         configure(Map.of("share.heartbeat.interval.ms", "3000"));
-        int epoch = send(joining()).memberEpoch();
-        assertThat(send(beat(epoch)).heartbeatIntervalMs()).isEqualTo(3000);
+        var answer = send(joining());
+        // The coordinator initializes the partitions in a step of its own, and assigns them only afterwards.
+        while (answer.assignment() == null
+                || answer.assignment().topicPartitions().isEmpty()) {
+            answer = send(beat(answer.memberEpoch()));
+            assertThat(answer.errorCode()).isZero();
+        }
+        assertThat(answer.heartbeatIntervalMs()).isEqualTo(3000);
 
         ShareGroupDescription group = describe();
         assertThat(group.groupState()).isEqualTo(GroupState.STABLE);
