@@ -111,8 +111,10 @@ final class MoveTraffic {
         operator.move(id, List.copyOf(nodes.subList(0, Math.min(count, nodes.size()))), limit());
     }
 
+    /** The simulator does not compact the log of queue state, which grows to about 1 MB. */
     private long limit() {
-        return random.nextInt(3) == 0 ? random.logUniform(SLOWEST_BYTES, 50 * SLOWEST_BYTES) : 0;
+        long slowest = world.plan().shape().queues() ? 10 * SLOWEST_BYTES : SLOWEST_BYTES;
+        return random.nextInt(3) == 0 ? random.logUniform(slowest, 50 * slowest) : 0;
     }
 
     // ---- nodes that leave
