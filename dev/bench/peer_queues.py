@@ -93,7 +93,7 @@ ROWS = {
         "delayed",
         warmup=0,
         records=500_000,
-        options={"rate": 10_000, "delay_ms": 30_000},
+        options={"rate": 10_000, "delay_ms": 130_000},
         varve_only=True,
     ),
     # This row is the last, because it leaves nodes that have not compiled their code.
