@@ -299,6 +299,8 @@ public final class ControllerCore {
     private void unfence(BrokerImage broker, BrokerRef ref) {
         var liveness = broker.liveness();
         if (liveness.fenced() && !liveness.directoryOffline() && !liveness.shuttingDown()) {
+            // The level precedes the node in the log, so that the first client of a new cluster finds every feature.
+            raiseFeatureLevel(image.get());
             decide(new UnfenceBroker(ref));
         }
     }
@@ -387,9 +389,9 @@ public final class ControllerCore {
         forming |= now.topics().byId().isEmpty();
         int common = forming ? FeatureLevels.common(now, port.voters()) : 0;
         if (common > 0) {
-            forming = false;
             int level = Math.min(FeatureRange.SUPPORTED.max(), common);
-            if (level > now.featureLevel()) {
+            forming = level > now.featureLevel();
+            if (forming) {
                 decide(new RaiseFeatureLevel(level));
             }
         }

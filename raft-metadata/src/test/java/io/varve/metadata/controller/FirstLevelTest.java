@@ -3,12 +3,14 @@ package io.varve.metadata.controller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.BrokerImage.Identity;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.machine.World;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.storage.Durability;
 import java.util.List;
 import java.util.Set;
@@ -28,6 +30,11 @@ class FirstLevelTest extends ControllerOverLog {
     }
 
     private void register(int id, FeatureRange features) {
+        registerBetweenTicks(id, features);
+        pass(1);
+    }
+
+    private void registerBetweenTicks(int id, FeatureRange features) {
         var identity = new Identity(World.uuid("dir" + id), World.uuid("process" + id + "-" + image.index()));
         core.execute(
                 MetadataCommand.unfenced(new RegisterBroker(
@@ -41,7 +48,6 @@ class FirstLevelTest extends ControllerOverLog {
                         List.of())),
                 recorder);
         applyAll();
-        pass(1);
     }
 
     private void createTopic() {
@@ -57,6 +63,31 @@ class FirstLevelTest extends ControllerOverLog {
         pass(1);
         assertThat(image.featureLevel()).isEqualTo(1);
         register(3, FeatureRange.SUPPORTED);
+        assertThat(image.featureLevel()).isEqualTo(FeatureRange.SUPPORTED.max());
+    }
+
+    @Test
+    void shouldBeTheHighestBeforeTheLastVoterServesClients() {
+        voters = Set.of(1);
+        lead(1);
+        registerBetweenTicks(1, FeatureRange.SUPPORTED);
+        heartbeat(1);
+        while (image.broker(1).orElseThrow().fenced()) {
+            log.remove().run();
+        }
+        assertThat(image.featureLevel()).isEqualTo(FeatureRange.SUPPORTED.max());
+    }
+
+    @Test
+    void shouldBeRaisedAgainIfTheCommandWasLost() {
+        voters = Set.of(1);
+        lead(1);
+        registerBetweenTicks(1, FeatureRange.SUPPORTED);
+        createTopic();
+        core.tick(now);
+        log.clear();
+        lastSubmitted.failed(MetadataRejection.notApplied(ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT, "lost"));
+        pass(1);
         assertThat(image.featureLevel()).isEqualTo(FeatureRange.SUPPORTED.max());
     }
 
