@@ -20,6 +20,7 @@ final class RetryReader {
     private final Transitions transitions;
     private final BatchCache cache;
     private long readOffset = NONE;
+    private long sweptOffset; // where the latest read ended
     private long failedOffset = NONE;
     private long retryMillis = Long.MIN_VALUE;
 
@@ -46,10 +47,15 @@ final class RetryReader {
         return readOffset != NONE && failedOffset == NONE;
     }
 
-    /** After a failure the following records come first, so that one damaged batch does not stop all retries. */
+    /**
+     * While workers wait, the reads sweep the log in one direction. Records that keep becoming due at low offsets then cannot starve the others, and each
+     * read serves more records the further the core is behind. After a failure the following records come first too, so that one damaged batch does not
+     * stop all retries.
+     */
     private void readReady(boolean isStarved) {
-        long offset = firstUncached(failedOffset + 1, isStarved);
-        if (offset == NONE && failedOffset != NONE) {
+        long from = Math.max(failedOffset + 1, isStarved ? sweptOffset : 0);
+        long offset = firstUncached(from, isStarved);
+        if (offset == NONE && from > 0) {
             offset = firstUncached(0, isStarved);
         }
         if (offset != NONE) {
@@ -102,6 +108,7 @@ final class RetryReader {
             position = Math.max(position, batch.lastOffset() + 1);
             cache.offer(batch);
         }
+        sweptOffset = position;
         failedOffset = position <= start ? start : NONE;
         if (failedOffset != NONE) {
             retryMillis = context.steadyMillis + CoreContext.RETRY_MILLIS;

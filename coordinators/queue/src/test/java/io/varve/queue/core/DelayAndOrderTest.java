@@ -3,6 +3,7 @@ package io.varve.queue.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -25,6 +26,25 @@ class DelayAndOrderTest extends CoreFixture {
         assertThat(next.take(9)).containsExactly(2L);
         queue.advance(10_000);
         assertThat(next.take(9)).containsExactly(0L);
+    }
+
+    @Test
+    void shouldReadTheDueRecordsAheadBeforeItReturnsToLowerOffsets() {
+        mode = DELAYS;
+        var worker = start();
+        for (long firstDelayMillis : List.of(11_000L, 10_000L, 10_000L, 10_000L)) {
+            // A batch of this size takes a read of its own.
+            queue.appendDelayed(LongStream.range(0, 200)
+                    .map(i -> i == 0 ? firstDelayMillis : 60_000)
+                    .toArray());
+        }
+        assertThat(worker.take(1)).isEmpty();
+        queue.advance(10_000);
+        assertThat(worker.take(1)).containsExactly(200L);
+
+        queue.advance(1_000);
+
+        assertThat(worker.take(3)).containsExactly(400L, 600L, 0L);
     }
 
     @Test
