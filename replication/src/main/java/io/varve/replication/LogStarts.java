@@ -22,8 +22,9 @@ public final class LogStarts {
      *
      * @param offset where the batch begins that holds the offset that was asked for
      * @param producers as of there, by {@link ProducerStates#encode}
+     * @param complete false if {@code producers} lacks what the damaged snapshot at the log start offset contained
      */
-    public record Point(long offset, ByteBuffer producers) {}
+    public record Point(long offset, ByteBuffer producers, boolean complete) {}
 
     /** More than 80,000 producers: those that were silent longest are not told of. */
     private static final int SHIPPED_BYTES_MAX = 8 << 20;
@@ -75,6 +76,22 @@ public final class LogStarts {
             transactions.committedUpTo(wanted);
             transactions.aborted().dropBelow(wanted);
         }
-        return new Point(base, states.encode(SHIPPED_BYTES_MAX));
+        return new Point(base, states.encode(SHIPPED_BYTES_MAX), checked || isComplete(log, wanted));
+    }
+
+    /** Whether a replay up to {@code endOffset} knows the deleted batches. A checked replay fails if it does not. */
+    private static boolean isComplete(PartitionLog log, long endOffset) throws LogException {
+        if (log.producerSnapshot(endOffset).map(ProducerSnapshot::endOffset).orElse(0L) >= log.logStartOffset()) {
+            return true;
+        }
+        try {
+            log.checkProducersAtStart();
+            return true;
+        } catch (LogException e) {
+            if (e.kind() == LogException.Kind.DAMAGED) {
+                return false;
+            }
+            throw e;
+        }
     }
 }

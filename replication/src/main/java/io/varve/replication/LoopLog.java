@@ -224,7 +224,7 @@ final class LoopLog implements ReplicaLog {
         var unused = CompletableFuture.supplyAsync(() -> startAt(offset, nowMillis, checked), runtime.coldReads())
                 .whenComplete((point, failure) -> post(() -> {
                     if (failure == null) {
-                        completion.found(point.offset(), point.producers());
+                        completion.found(point.offset(), point.producers(), point.complete());
                     } else {
                         completion.failed(
                                 String.valueOf(causeOf(failure).getMessage()),

@@ -42,6 +42,7 @@ public final class MemoryLog implements ReplicaLog {
     public int readChunksMax = DEFAULT_READ_CHUNKS;
     public boolean failed;
     public boolean damaged; // Reads fail.
+    public boolean startSnapshotDamaged;
     public LogException.@Nullable Kind refuseReopen;
     public LogException.@Nullable Kind refuseReplay; // Applies once.
     public Runnable onStaged = () -> {};
@@ -191,7 +192,7 @@ public final class MemoryLog implements ReplicaLog {
     @Override
     public void startingPoint(long offset, StartCompletion completion) {
         executor.accept(
-                () -> completion.found(Math.max(offset, start), replayed().encode()));
+                () -> completion.found(Math.max(offset, start), replayed().encode(), !startSnapshotDamaged));
     }
 
     @Override

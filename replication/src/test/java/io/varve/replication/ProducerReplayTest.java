@@ -104,6 +104,22 @@ class ProducerReplayTest {
     }
 
     @Test
+    void shouldCallTheStartingPointOfTheOnlyCopyIncompleteIfItNeedsADamagedSnapshot() throws Exception { // P34, P41
+        assertThat(uncheckedStartAt(0).complete()).isTrue();
+        moveStart(6);
+        LogStarts.keepProducers(log, "t-0", 12, 0, true);
+        assertThat(uncheckedStartAt(6).complete()).isTrue();
+
+        files.flipBit(snapshot(6), 300);
+
+        assertThat(uncheckedStartAt(6).complete()).isFalse();
+        assertThat(uncheckedStartAt(9).complete()).isFalse();
+        assertThat(uncheckedStartAt(12).complete())
+                .as("a later snapshot is intact")
+                .isTrue();
+    }
+
+    @Test
     void shouldDoWithoutASnapshotWhoseBatchesAreStillThere() throws Exception {
         ProducerStates right = ProducerReplay.of(log, "t-0", 0, true);
         moveStart(6);
@@ -234,6 +250,10 @@ class ProducerReplayTest {
     private void moveStart(long offset) throws LogException {
         LogStarts.keepProducers(log, "t-0", offset, 0, true);
         log.advanceLogStart(offset, log.writtenEndOffset()).join();
+    }
+
+    private LogStarts.Point uncheckedStartAt(long offset) throws LogException {
+        return LogStarts.at(log, "t-0", offset, UnpooledByteBufAllocator.DEFAULT, 0, false);
     }
 
     private static Path snapshot(long endOffset) {

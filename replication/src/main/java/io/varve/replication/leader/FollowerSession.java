@@ -260,13 +260,15 @@ final class FollowerSession {
         }
 
         @Override
-        public void found(long offset, ByteBuffer encoded) {
+        public void found(long offset, ByteBuffer encoded, boolean complete) {
             if (isWanted()) {
                 if (cut.reset() || offset > cut.toOffset()) { // the log's start has moved above an empty one's end
                     cut = new Divergence.Point(offset, true, 0);
                     prevEpochAtCut = 0;
                 }
-                producers = ProducerParts.split(encoded);
+                if (complete || cut.reset()) { // P41: an incomplete state must not replace the follower's own
+                    producers = ProducerParts.split(encoded);
+                }
                 stage = Stage.CUT_DUE;
             }
         }

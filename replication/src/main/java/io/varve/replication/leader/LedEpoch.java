@@ -120,8 +120,8 @@ final class LedEpoch {
     void startingPoint(long offset, ReplicaLog.StartCompletion completion) {
         log.startingPoint(offset, new ReplicaLog.StartCompletion() {
             @Override
-            public void found(long from, ByteBuffer producers) {
-                parts.events().accept(() -> completion.found(from, producers));
+            public void found(long from, ByteBuffer producers, boolean complete) {
+                parts.events().accept(() -> completion.found(from, producers, complete));
             }
 
             @Override

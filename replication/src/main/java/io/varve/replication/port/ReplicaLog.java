@@ -101,8 +101,10 @@ public interface ReplicaLog {
          * Delivers the starting point.
          *
          * @param producers a read-only buffer in the format of {@link ProducerStates#encode}
+         * @param complete false if this log is the only copy and the snapshot at its start is damaged, so that
+         *     {@code producers} lacks the deleted batches (P34)
          */
-        void found(long offset, ByteBuffer producers);
+        void found(long offset, ByteBuffer producers, boolean complete);
 
         /**
          * Reports a failed lookup.

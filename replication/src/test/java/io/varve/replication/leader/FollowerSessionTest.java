@@ -266,6 +266,31 @@ class FollowerSessionTest {
     }
 
     @Test
+    void shouldNotReplaceTheProducersOfAnEmptyFollowerWithAnIncompleteState() { // P34, P41
+        stage.log.preload(1, 4, 4);
+        stage.log.start = 4;
+        stage.log.startSnapshotDamaged = true;
+        stage.lead.followed(4);
+        stage.lead(List.of(1, 2)).links(2).emptyAt(2, 4, new EpochEntry(1, 0));
+        stage.log.completions.remove().run();
+        stage.turn();
+        assertThat(stage.said).noneMatch(line -> line.contains("Producers"));
+        assertThat(stage.said).last().asString().contains("Truncate", "to 4");
+    }
+
+    @Test
+    void shouldSendAnIncompleteStateToAFollowerThatIsReset() { // P34, P41
+        stage.log.preload(1, 4, 4);
+        stage.log.start = 4;
+        stage.log.startSnapshotDamaged = true;
+        stage.lead.followed(4);
+        stage.lead(List.of(1, 2)).links(2).state(2, 2, 0, new EpochEntry(1, 0));
+        stage.log.completions.remove().run();
+        stage.turn();
+        assertThat(stage.said).anyMatch(line -> line.contains("Producers"));
+    }
+
+    @Test
     void shouldReadItsOwnCopyWhenAFollowerCallsItDamaged() {
         stage.log.preload(1, 4);
         stage.lead(List.of(1, 2)).links(2).streams(2, 4);

@@ -169,6 +169,11 @@ final class LeaderStage extends SolePort implements AutoCloseable {
 
     /** Answers the Open of a follower whose log has the epochs of the chain and ends there. */
     LeaderStage state(int node, long logEndOffset, long highWatermark, EpochEntry... chain) {
+        return state(node, 0, logEndOffset, highWatermark, chain);
+    }
+
+    private LeaderStage state(
+            int node, long logStartOffset, long logEndOffset, long highWatermark, EpochEntry[] chain) {
         return answer(
                 node,
                 new ReplicaMessage.State(
@@ -176,10 +181,15 @@ final class LeaderStage extends SolePort implements AutoCloseable {
                         leader.leaderEpoch(),
                         session(node),
                         nodes.brokerEpoch(node).orElseThrow(),
-                        0,
+                        logStartOffset,
                         logEndOffset,
                         highWatermark,
                         new EpochPage(List.of(chain), logEndOffset, true)));
+    }
+
+    /** The follower's log starts and ends at this offset. */
+    LeaderStage emptyAt(int node, long offset, EpochEntry... chain) {
+        return state(node, offset, offset, offset, chain);
     }
 
     LeaderStage ack(int node, long endOffset) {
