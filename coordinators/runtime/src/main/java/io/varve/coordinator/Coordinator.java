@@ -120,6 +120,14 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         }
     }
 
+    /** Drops a shard's state and loads it again, for a machine that cannot roll back a failed write. Loop-only. */
+    public void reload(int shard, String why) {
+        Shard led = shards.get(shard);
+        if (led != null) {
+            led.post(led.loads, () -> led.core().lost(led.core.epoch(), why));
+        }
+    }
+
     /** Runs a task on the loop, in order with the calling thread's operations. */
     public void execute(Runnable task) {
         loop.post(task);
