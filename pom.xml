@@ -28,6 +28,7 @@
     <module>coordinators/group</module>
     <module>coordinators/transaction</module>
     <module>coordinators/queue</module>
+    <module>coordinators/mqtt</module>
     <module>broker</module>
     <module>listeners/grpc</module>
     <module>listeners/kafka</module>
@@ -165,6 +166,11 @@
       <dependency>
         <groupId>io.varve</groupId>
         <artifactId>varve-queue-coordinator</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.varve</groupId>
+        <artifactId>varve-mqtt-coordinator</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -57,6 +57,7 @@ class ArchitectureTest {
             Map.entry("group", List.of("loop", "proto", "record", "coordinator")),
             Map.entry("transaction", List.of("loop", "proto", "record", "coordinator")),
             Map.entry("queue", List.of("loop", "proto", "record", "coordinator")),
+            Map.entry("pubsub", List.of("loop", "proto", "record", "coordinator")),
             Map.entry(
                     "broker",
                     List.of(
@@ -181,6 +182,7 @@ class ArchitectureTest {
                 "io.varve.transaction.machine..",
                 "io.varve.queue.core..",
                 "io.varve.queue.state..",
+                "io.varve.pubsub.*..",
                 PRODUCER_CORE,
                 MEMBER_CORE,
                 WORKER_CORE

@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.pubsub;
+
+import io.varve.coordinator.Coordinator;
+import io.varve.coordinator.CoordinatorTopic;
+import io.varve.coordinator.core.Done;
+import io.varve.coordinator.core.Entry;
+import io.varve.coordinator.core.Reply;
+import io.varve.coordinator.core.Step;
+import io.varve.loop.Loop;
+import io.varve.proto.internal.v1.LinkMessage;
+import io.varve.proto.internal.v1.LinkRequest;
+import io.varve.proto.internal.v1.MqttFrame;
+import io.varve.proto.internal.v1.RelayBatch;
+import io.varve.proto.internal.v1.ShardBatch;
+import io.varve.pubsub.device.DeviceGateway;
+import io.varve.pubsub.dispatch.DataLogs;
+import io.varve.pubsub.dispatch.Dispatcher;
+import io.varve.pubsub.link.Cores;
+import io.varve.pubsub.link.MqttLimits;
+import io.varve.pubsub.link.MqttNetwork;
+import io.varve.pubsub.link.MqttObserver;
+import io.varve.pubsub.link.MqttStatus;
+import io.varve.pubsub.link.MqttView;
+import io.varve.pubsub.link.Origin;
+import io.varve.pubsub.link.Peers;
+import io.varve.pubsub.link.Responder;
+import io.varve.pubsub.relay.Relay;
+import io.varve.pubsub.session.PayloadCache;
+import io.varve.pubsub.session.Shard;
+import io.varve.pubsub.session.ShardHost;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+
+/**
+ * Runs the relay, the dispatcher and the shards of one node on one loop. It checks no ACLs and no quotas. No method blocks, except {@link #close}.
+ * <i>Thread-safe.</i>
+ */
+public final class MqttNode implements AutoCloseable {
+    public static final String STATE_TOPIC = "__mqtt_state";
+
+    private static final long TICK_NANOS = 100_000_000;
+
+    /** The node's I/O. */
+    public record Ports(MqttNetwork network, DataLogs logs, MqttObserver observer) {}
+
+    private final Map<Integer, Shard> shards = new TreeMap<>();
+    private final Coordinator<Shard> runtime;
+    private final Cores cores;
+    private final Relay relay;
+    private final Dispatcher dispatcher;
+
+    /**
+     * @param incarnation a random number that identifies this process
+     * @param onFailure receives unexpected exceptions, with a description of the failed activity
+     */
+    public MqttNode(
+            int nodeId,
+            long incarnation,
+            MqttLimits limits,
+            Ports ports,
+            Loop.Factory loops,
+            BiConsumer<String, Throwable> onFailure) {
+        Host host = new Host(ports.logs(), new PayloadCache(limits.cacheBytes()));
+        // The shard count is that of the topic, which MqttView has. The runtime does not use this one.
+        runtime = new Coordinator<>(
+                new CoordinatorTopic(STATE_TOPIC, 1, "mqtt"),
+                (shard, timers) -> new Shard(shard, host),
+                loops,
+                this::endTurn,
+                isolation -> {},
+                onFailure);
+        Peers peers = new Peers(nodeId, incarnation, (to, frame) -> {
+            if (to == nodeId) {
+                receive(frame);
+            } else {
+                ports.network().send(to, frame);
+            }
+        });
+        cores = new Cores(runtime.loop(), peers, limits, ports.observer());
+        relay = new Relay(cores);
+        dispatcher = new Dispatcher(cores, ports.logs());
+        runtime.execute(this::tick);
+    }
+
+    /** Returns the runtime, which the node tells about the leadership of shards and about isolation. */
+    public Coordinator<?> runtime() {
+        return runtime;
+    }
+
+    public DeviceGateway gateway() {
+        return relay;
+    }
+
+    /** Reports a newer metadata image. The node must report an image before the leaderships that it begins. */
+    public void viewChanged(MqttView view) {
+        runtime.execute(() -> {
+            MqttView before = cores.view();
+            cores.setView(view);
+            dispatcher.viewChanged(before);
+            shards.values().forEach(Shard::viewChanged);
+        });
+    }
+
+    /** Handles a frame from another node. */
+    public void receive(MqttFrame frame) {
+        Origin origin = new Origin(frame.getNodeId(), frame.getIncarnation());
+        runtime.execute(() -> frame.getMessagesList().forEach(message -> receive(origin, message)));
+    }
+
+    /** Completes with the gauges of the shards that this node has loaded. */
+    public CompletableFuture<List<MqttStatus>> status() {
+        return runtime.submit(reply ->
+                reply.answered(shards.values().stream().map(Shard::status).toList()));
+    }
+
+    @Override
+    public void close() {
+        runtime.close();
+    }
+
+    private void receive(Origin origin, LinkMessage message) {
+        switch (message.getBodyCase()) {
+            case RELAY -> {
+                RelayBatch batch = message.getRelay();
+                Shard shard = shards.get(batch.getShard());
+                if (shard == null || !shard.receive(origin, batch)) {
+                    ShardBatch.Builder reset = ShardBatch.newBuilder()
+                            .setShard(batch.getShard())
+                            .setIncarnation(origin.incarnation())
+                            .setChannel(batch.getChannel())
+                            .setReset(true);
+                    cores.peers().send(origin.nodeId(), LinkMessage.newBuilder().setShard(reset));
+                }
+            }
+            case SHARD -> relay.receive(message.getShard());
+            case REQUEST ->
+                handle(
+                        message.getRequest(),
+                        new Responder(
+                                cores.peers(), origin, message.getRequest().getId()));
+            case RESPONSE -> cores.calls().answered(message.getResponse());
+            case FILTERS -> dispatcher.changeFilters(origin, message.getFilters());
+            case BODY_NOT_SET -> {}
+        }
+    }
+
+    private void handle(LinkRequest request, Responder responder) {
+        Shard shard = shards.get(request.getShard());
+        if (request.hasAppend()) {
+            dispatcher.append(request.getShard(), request.getAppend(), responder);
+        } else if (request.hasRead()) {
+            dispatcher.read(request.getShard(), request.getRead(), responder);
+        } else if (shard != null) {
+            shard.handle(request, responder);
+        } else {
+            responder.retry("the shard is not loaded on this node");
+        }
+    }
+
+    private void tick() {
+        runtime.loop().schedule(TICK_NANOS, this::tick);
+        cores.calls().tick();
+        relay.tick();
+        dispatcher.tick();
+        shards.values().forEach(Shard::tick);
+    }
+
+    private void endTurn() {
+        List.copyOf(shards.values()).forEach(Shard::endTurn);
+        relay.endTurn();
+        cores.peers().flush();
+    }
+
+    private final class Host implements ShardHost {
+        private final DataLogs logs;
+        private final PayloadCache payloads;
+
+        Host(DataLogs logs, PayloadCache payloads) {
+            this.logs = logs;
+            this.payloads = payloads;
+        }
+
+        @Override
+        public Cores cores() {
+            return cores;
+        }
+
+        @Override
+        public DataLogs logs() {
+            return logs;
+        }
+
+        @Override
+        public PayloadCache payloads() {
+            return payloads;
+        }
+
+        @Override
+        public Collection<Shard> shards() {
+            return shards.values();
+        }
+
+        @Override
+        public int begun(Shard shard) {
+            shards.put(shard.number(), shard);
+            return runtime.epoch(shard.number());
+        }
+
+        @Override
+        public void ended(Shard shard) {
+            shards.remove(shard.number(), shard);
+        }
+
+        @Override
+        public void write(Shard shard, List<Entry> entries, Runnable committed) {
+            if (shards.get(shard.number()) != shard) {
+                return;
+            }
+            Reply<Done> reply = Reply.of(done -> committed.run(), error -> {
+                if (shards.get(shard.number()) == shard) { // Nothing may be written behind a failed write (M6).
+                    shard.end();
+                    runtime.reload(shard.number(), error.getMessage());
+                }
+            });
+            runtime.writeNow(
+                    shard.number(), machine -> new Step<>(entries, Done.DONE, false, true, Step.Ending.NONE), reply);
+        }
+    }
+}

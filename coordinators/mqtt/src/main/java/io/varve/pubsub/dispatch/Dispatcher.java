@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.pubsub.dispatch;
+
+import io.varve.proto.coordinator.v1.LoggedMessage;
+import io.varve.proto.internal.v1.AppendMessages;
+import io.varve.proto.internal.v1.FilterChange;
+import io.varve.proto.internal.v1.LinkResponse;
+import io.varve.proto.internal.v1.ReadMessages;
+import io.varve.proto.internal.v1.ReadMessages.Kind;
+import io.varve.pubsub.link.Calls;
+import io.varve.pubsub.link.Cores;
+import io.varve.pubsub.link.MqttView;
+import io.varve.pubsub.link.Origin;
+import io.varve.pubsub.link.Responder;
+import io.varve.pubsub.route.DataPartition;
+import io.varve.pubsub.route.FilterTrie;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Serves the shards of all nodes from the data partitions that this node leads. It keeps nothing that a shard cannot send again. <i>Confined to the loop.</i> */
+public final class Dispatcher {
+    private static final int RESPONSE_BYTES = 256 << 10;
+    private static final int RESPONSE_MESSAGES = 1000;
+
+    /** The filters of one shard. */
+    private static final class Registration {
+        final FilterTrie<Boolean> filters = new FilterTrie<>();
+        final Origin origin;
+        final long id;
+        long sequence;
+
+        Registration(Origin origin, long id) {
+            this.origin = origin;
+            this.id = id;
+        }
+    }
+
+    private final Cores cores;
+    private final DataLogs logs;
+    private final PageCache pages;
+    private final Appends appends;
+    private final Map<Integer, Registration> registrations = new HashMap<>();
+    private final Set<Read> reads = new LinkedHashSet<>();
+
+    public Dispatcher(Cores cores, DataLogs logs) {
+        this.cores = cores;
+        this.logs = logs;
+        this.pages = new PageCache(cores, logs);
+        this.appends = new Appends(cores, logs);
+    }
+
+    public void append(int shard, AppendMessages request, Responder responder) {
+        appends.append(shard, request, responder);
+    }
+
+    /** Applies a change unless an earlier one was lost. The shard's next read then finds the registration outdated (M7). */
+    public void changeFilters(Origin origin, FilterChange change) {
+        if (change.getSequence() == 1) {
+            registrations.put(change.getShard(), new Registration(origin, change.getRegistration()));
+        }
+        Registration known = registration(change.getShard(), origin, change.getRegistration());
+        if (known != null && change.getSequence() == known.sequence + 1) {
+            known.sequence++;
+            change.getRemovedList().forEach(filter -> known.filters.remove(filter, true));
+            change.getAddedList().forEach(filter -> known.filters.add(filter, true));
+        }
+    }
+
+    private @Nullable Registration registration(int shard, Origin origin, long id) {
+        Registration known = registrations.get(shard);
+        return known != null && known.id == id && known.origin.equals(origin) ? known : null;
+    }
+
+    public void read(int shard, ReadMessages request, Responder responder) {
+        if (request.getRoutesVersion() > cores.view().routes().version()
+                || cores.view().shards().isEmpty()) {
+            responder.retry("the nodes' metadata differs");
+            return;
+        }
+        Read read = new Read(shard, request, responder);
+        reads.add(read);
+        read.advance(null);
+    }
+
+    /** Ends all reads if the routes or a leader have changed, since cached pages may no longer be what the log says. */
+    public void viewChanged(MqttView before) {
+        if (before.routes().version() != cores.view().routes().version()
+                || !before.topics().equals(cores.view().topics())) {
+            pages.clear();
+            List.copyOf(reads).forEach(Read::finish);
+        }
+    }
+
+    public void tick() {
+        for (Read read : List.copyOf(reads)) {
+            if (read.offset > read.request.getPosition().getOffset() || cores.steadyMillis() >= read.deadlineMillis) {
+                read.finish();
+            }
+        }
+    }
+
+    /** One request, which examines pages until it has an answer. */
+    private final class Read implements Consumer<@Nullable Page> {
+        private final int shard;
+        private final ReadMessages request;
+        private final Responder responder;
+        private final DataPartition partition;
+        private final LinkResponse.Builder response = LinkResponse.newBuilder();
+        private final long deadlineMillis = cores.steadyMillis() + Calls.PARK_MILLIS;
+        private final FilterTrie<Boolean> scanned = new FilterTrie<>();
+        private long offset;
+        private int bytes;
+        private int fetched;
+
+        Read(int shard, ReadMessages request, Responder responder) {
+            this.shard = shard;
+            this.request = request;
+            this.responder = responder;
+            this.partition = DataPartition.of(request.getPosition());
+            this.offset = request.getPosition().getOffset();
+            request.getFiltersList().forEach(filter -> scanned.add(filter, true));
+        }
+
+        @Override
+        public void accept(@Nullable Page page) {
+            if (page == null) {
+                fail(LinkResponse.newBuilder().setWhy("the log could not be read"));
+            } else {
+                advance(page);
+            }
+        }
+
+        void advance(@Nullable Page loaded) {
+            int epoch = cores.view().leader(partition).epoch();
+            DataLogs.Positions positions = logs.positions(partition, epoch);
+            FilterTrie<Boolean> filters = filters();
+            if (positions == null) {
+                fail(LinkResponse.newBuilder().setWhy("this node is not the leader"));
+            } else if (filters == null) {
+                fail(LinkResponse.newBuilder().setStatus(LinkResponse.Status.STATUS_UNREGISTERED));
+            } else if (request.getKind() == Kind.KIND_END) {
+                offset = positions.lastStableOffset();
+                finish();
+            } else if (offset > positions.logEndOffset()) {
+                fail(LinkResponse.newBuilder()
+                        .setStatus(LinkResponse.Status.STATUS_TRUNCATED)
+                        .setOffset(positions.lastStableOffset()));
+            } else {
+                if (offset < positions.logStartOffset() && loaded == null) {
+                    response.setDeletedOffsets(positions.logStartOffset() - offset);
+                    offset = positions.logStartOffset();
+                }
+                for (Page page = loaded != null ? loaded : pages.cached(partition, offset);
+                        page != null && !isFull();
+                        page = pages.cached(partition, offset)) {
+                    examine(page, filters);
+                    response.setLagMs(
+                            offset >= positions.lastStableOffset()
+                                    ? 0
+                                    : Math.max(0, cores.wallMillis() - page.lastTimestampMs));
+                }
+                if (isFull() || isAnswerable(positions)) {
+                    finish();
+                } else {
+                    pages.load(partition, epoch, offset, this);
+                }
+            }
+        }
+
+        private @Nullable FilterTrie<Boolean> filters() {
+            if (request.getKind() != Kind.KIND_FEED && request.getKind() != Kind.KIND_END) {
+                return scanned;
+            }
+            Registration known = registration(shard, responder.origin(), request.getRegistration());
+            return known != null && known.sequence >= request.getRegistrationSequence() ? known.filters : null;
+        }
+
+        private boolean isAnswerable(DataLogs.Positions positions) {
+            if (request.getKind() == Kind.KIND_FEED) {
+                return response.getMessagesCount() > 0
+                        || (request.getPrompt()
+                                && offset > request.getPosition().getOffset());
+            }
+            return offset >= positions.lastStableOffset();
+        }
+
+        private boolean isFull() {
+            return bytes >= RESPONSE_BYTES
+                    || response.getMessagesCount()
+                            >= (request.getKind() == Kind.KIND_SCAN ? request.getMaxMessages() : RESPONSE_MESSAGES)
+                    || (request.getKind() == Kind.KIND_FETCH && fetched == request.getOffsetsCount());
+        }
+
+        private void examine(Page page, FilterTrie<Boolean> filters) {
+            if (request.getKind() == Kind.KIND_SCAN) {
+                cores.observer().scanned(page.bytes);
+            }
+            for (Page.Item item : page.from(offset)) {
+                if (isWanted(item, filters)) {
+                    LoggedMessage message = item.message(partition);
+                    response.addMessages(message);
+                    bytes += message.getSerializedSize();
+                    if (isFull()) {
+                        offset = item.record.offset() + 1;
+                        return;
+                    }
+                }
+            }
+            offset = page.endOffset;
+            if (request.getKind() == Kind.KIND_FETCH && skipFetchedBelow(offset)) {
+                offset = request.getOffsets(fetched);
+            }
+        }
+
+        private boolean isWanted(Page.Item item, FilterTrie<Boolean> filters) {
+            if (request.getKind() == Kind.KIND_FETCH) {
+                return skipFetchedBelow(item.record.offset()) && request.getOffsets(fetched) == item.record.offset();
+            }
+            boolean matches =
+                    !filters.isEmpty() && !filters.match(item.levels()).isEmpty();
+            if (request.getKind() == Kind.KIND_SCAN) {
+                return matches && item.message(partition).getMessage().getQos() > 0; // M9
+            }
+            return matches || (item.retain && cores.view().shardOf(item.name) == shard);
+        }
+
+        /** Returns whether an offset is left to fetch. */
+        private boolean skipFetchedBelow(long limit) {
+            while (fetched < request.getOffsetsCount() && request.getOffsets(fetched) < limit) {
+                fetched++;
+            }
+            return fetched < request.getOffsetsCount();
+        }
+
+        void finish() {
+            reads.remove(this);
+            pages.cancel(partition, offset, this);
+            responder.ok(response.setOffset(offset));
+        }
+
+        private void fail(LinkResponse.Builder failure) {
+            reads.remove(this);
+            responder.send(failure);
+        }
+    }
+}

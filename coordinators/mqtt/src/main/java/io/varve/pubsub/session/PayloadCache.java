@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.pubsub.session;
+
+import io.varve.proto.v1.MqttMessage;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The messages that sessions have yet to send, for all shards of a node. A message that was evicted is fetched from the log. */
+public final class PayloadCache {
+    private static final int ENTRY_BYTES = 400;
+
+    private final Map<Ref, MqttMessage> messages = new LinkedHashMap<>();
+    private final long maxBytes;
+    private long bytes;
+
+    public PayloadCache(long maxBytes) {
+        this.maxBytes = Math.max(maxBytes, 4 << 20); // The answer to one fetch must fit.
+    }
+
+    @Nullable
+    MqttMessage get(Ref ref) {
+        return messages.get(ref);
+    }
+
+    void put(Ref ref, MqttMessage message) {
+        MqttMessage replaced = messages.remove(ref);
+        messages.put(ref, message);
+        bytes += sizeOf(message) - (replaced == null ? 0 : sizeOf(replaced));
+        for (Iterator<MqttMessage> oldest = messages.values().iterator(); bytes > maxBytes; oldest.remove()) {
+            bytes -= sizeOf(oldest.next());
+        }
+    }
+
+    private static int sizeOf(MqttMessage message) {
+        return message.getSerializedSize() + ENTRY_BYTES;
+    }
+}

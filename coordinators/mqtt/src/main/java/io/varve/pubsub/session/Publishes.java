@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.pubsub.session;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.varve.proto.v1.MqttMessage;
+import io.varve.pubsub.device.ReasonCodes;
+import io.varve.pubsub.route.DataPartition;
+import io.varve.pubsub.route.Route;
+import io.varve.record.Murmur2;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Takes the publishes of a shard's clients to the lanes of their partitions. */
+final class Publishes {
+    private static final long RETRY_MILLIS = 30_000;
+
+    /** The most QoS 2 messages that a client may leave unreleased. */
+    private static final int INTENTS_MAX = 1024;
+
+    record Target(Lane lane, String key) {}
+
+    private final Shard shard;
+    private final Map<DataPartition, Lane> lanes = new TreeMap<>();
+    private final Set<Attachment> withOutcomes = new LinkedHashSet<>();
+    private long lastId;
+
+    Publishes(Shard shard) {
+        this.shard = shard;
+    }
+
+    /** Returns null if no route takes the name. A message with an intent stays in the intent's partition. */
+    @Nullable
+    Target target(String name, @Nullable Intent intent) {
+        Route route = shard.cores.view().routes().first(name);
+        int partitions = route == null ? 0 : shard.cores.view().partitionCount(route.topicId());
+        if (route == null || !route.inward() || partitions == 0) {
+            return null;
+        }
+        String key = route.keyOf(name);
+        DataPartition partition = intent != null && intent.from != null
+                ? intent.from.partition()
+                : new DataPartition(route.topicId(), Murmur2.partitionOf(key.getBytes(UTF_8), partitions));
+        return new Target(lanes.computeIfAbsent(partition, unused -> new Lane(shard, partition)), key);
+    }
+
+    /** Returns an id that no other intent of any shard has. */
+    String nextId() {
+        return shard.instance + "-" + Long.toString(++lastId, Character.MAX_RADIX);
+    }
+
+    void publish(Attachment from, int packetId, MqttMessage message) {
+        Session session = from.session;
+        Attachment.Outcome outcome = new Attachment.Outcome();
+        from.outcomes.add(outcome);
+        Intent known = message.getQos() == 2 ? session.intents.get(packetId) : null;
+        Target target = target(message.getTopic(), known);
+        if (known != null && known.appended) {
+            settle(from, outcome, ReasonCodes.SUCCESS);
+        } else if (target == null) {
+            settle(from, outcome, ReasonCodes.TOPIC_NAME_INVALID);
+        } else if (known == null
+                && (session.intents.size() >= INTENTS_MAX
+                        || shard.nodeSum(one -> one.appendBytes)
+                                >= shard.cores.limits().appendBytes())) {
+            settle(from, outcome, ReasonCodes.QUOTA_EXCEEDED);
+        } else {
+            Intent intent = message.getQos() == 2
+                    ? session.intents.computeIfAbsent(packetId, unused -> new Intent(nextId()))
+                    : null;
+            if (intent != null && intent.from == null) {
+                prepare(intent, target.lane(), then -> shard.writer.commit(session, then));
+            }
+            target.lane()
+                    .add(new Lane.Item(
+                            message, target.key(), intent, from, shard.cores.steadyMillis() + RETRY_MILLIS, reason -> {
+                                if (reason == Lane.TIMED_OUT && message.getQos() > 0) {
+                                    shard.connections.drop(
+                                            from,
+                                            ReasonCodes.SERVER_BUSY,
+                                            "a message could not be appended within 30 s");
+                                } else if (intent != null
+                                        && reason != ReasonCodes.SUCCESS
+                                        && session.intents.remove(packetId, intent)) {
+                                    // The client may use the packet id again as soon as it has the refusal.
+                                    shard.writer.commit(session, () -> settle(from, outcome, reason));
+                                } else {
+                                    settle(from, outcome, reason);
+                                }
+                            }));
+        }
+    }
+
+    /** M8: commits the intent with a lower bound of its offset, before the lane appends the message. */
+    void prepare(Intent intent, Lane lane, Consumer<Runnable> commit) {
+        lane.withOffset(offset -> {
+            if (intent.from == null) {
+                intent.from = new Ref(lane.partition, offset);
+                commit.accept(() -> intent.committed = true);
+            }
+        });
+    }
+
+    private void settle(Attachment from, Attachment.Outcome outcome, int reason) {
+        outcome.reason = reason;
+        withOutcomes.add(from);
+    }
+
+    void release(Attachment from, int packetId) {
+        int reason =
+                from.session.intents.remove(packetId) == null ? ReasonCodes.PACKET_ID_NOT_FOUND : ReasonCodes.SUCCESS;
+        shard.writer.commit(
+                from.session,
+                () -> from.send(from.packet(packetId).setCompleted(true).setReason(reason))); // M2
+    }
+
+    void endTurn() {
+        List.copyOf(lanes.values()).forEach(Lane::send);
+        withOutcomes.forEach(Attachment::reportOutcomes);
+        withOutcomes.clear();
+    }
+}

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.pubsub.session;
+
+import static java.util.Objects.requireNonNull;
+
+import io.varve.coordinator.core.Entry;
+import io.varve.proto.MqttFilters;
+import io.varve.proto.coordinator.v1.LoggedMessage;
+import io.varve.proto.coordinator.v1.MqttRecord;
+import io.varve.proto.coordinator.v1.MqttRecordKey;
+import io.varve.proto.coordinator.v1.RetainedCursor;
+import io.varve.proto.internal.v1.LinkRequest;
+import io.varve.proto.internal.v1.LinkResponse;
+import io.varve.proto.internal.v1.ReadRetained;
+import io.varve.proto.v1.MqttMessage;
+import io.varve.proto.v1.MqttSubscription;
+import io.varve.pubsub.link.Calls;
+import io.varve.pubsub.link.MqttLimits;
+import io.varve.pubsub.link.MqttObserver;
+import io.varve.pubsub.link.Responder;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Stores the retained messages whose names belong to this shard, and fetches those of all shards for this shard's subscribers. */
+final class RetainedMessages {
+    private static final int PAGE_BYTES = 256 << 10;
+    private static final int PAGE_MESSAGES = 64;
+    private static final int NAMES_EXAMINED_MAX = 20_000;
+
+    private record Query(ReadRetained request, Responder responder, long deadlineMillis) {}
+
+    long bytes;
+    private final Shard shard;
+    private final TreeMap<String, LoggedMessage> messages = new TreeMap<>();
+    private final Set<String> changed = new LinkedHashSet<>();
+    private final List<Query> waiting = new ArrayList<>();
+    private long sweepMillis;
+
+    RetainedMessages(Shard shard) {
+        this.shard = shard;
+    }
+
+    int count() {
+        return messages.size();
+    }
+
+    void load(String name, @Nullable LoggedMessage message) {
+        LoggedMessage replaced = message == null ? messages.remove(name) : messages.put(name, message);
+        bytes += (message == null ? 0 : message.getSerializedSize())
+                - (replaced == null ? 0 : replaced.getSerializedSize());
+    }
+
+    void offer(LoggedMessage logged) {
+        MqttMessage message = logged.getMessage();
+        if (!message.getRetain() || shard.cores.view().shardOf(message.getTopic()) != shard.number) {
+            return;
+        }
+        load(message.getTopic(), null); // Even past a limit, the old value must not stay.
+        changed.add(message.getTopic());
+        if (message.getPayload().isEmpty()) {
+            return;
+        }
+        MqttLimits limits = shard.cores.limits();
+        if (shard.nodeSum(one -> one.retained.count()) >= limits.retainedMessages()
+                || shard.nodeSum(one -> one.retained.bytes) + logged.getSerializedSize() > limits.retainedBytes()) {
+            shard.cores.observer().dropped(MqttObserver.Drop.RETAINED_LIMIT, 1);
+        } else {
+            load(message.getTopic(), logged);
+        }
+    }
+
+    List<Entry> takeChanges() {
+        if (shard.cores.steadyMillis() - sweepMillis >= 60_000) {
+            sweepMillis = shard.cores.steadyMillis();
+            for (LoggedMessage expired : messages.values().stream()
+                    .filter(one -> shard.isExpired(one.getMessage()))
+                    .toList()) {
+                load(expired.getMessage().getTopic(), null);
+                changed.add(expired.getMessage().getTopic());
+            }
+        }
+        List<Entry> entries = new ArrayList<>();
+        for (String name : changed) {
+            LoggedMessage message = messages.get(name);
+            entries.add(SessionRecords.entry(
+                    MqttRecordKey.newBuilder().setRetained(name),
+                    message == null ? null : MqttRecord.newBuilder().setRetained(message)));
+        }
+        changed.clear();
+        return entries;
+    }
+
+    void query(ReadRetained request, Responder responder) {
+        waiting.add(new Query(request, responder, shard.cores.steadyMillis() + Calls.PARK_MILLIS));
+    }
+
+    void endTurn() {
+        waiting.removeIf(query -> {
+            Offsets ends = Offsets.of(query.request().getCursor().getEndsList());
+            if (shard.feeds.all().stream()
+                    .filter(feed -> !feed.reach(ends.get(feed.partition)))
+                    .toList()
+                    .isEmpty()) {
+                query.responder().ok(page(query.request(), ends));
+            } else if (shard.cores.steadyMillis() >= query.deadlineMillis()) {
+                query.responder().retry("the shard has not reached the subscription's start");
+            } else {
+                return false;
+            }
+            return true;
+        });
+    }
+
+    private LinkResponse.Builder page(ReadRetained request, Offsets ends) {
+        String filter = request.getCursor().getFilter();
+        String after = request.getCursor().getAfter();
+        String prefix = filter.replaceFirst("(?s)/?[+#].*", "");
+        LinkResponse.Builder page = LinkResponse.newBuilder();
+        int size = 0;
+        int examined = 0;
+        for (LoggedMessage one :
+                (after.isEmpty() ? messages.tailMap(prefix, true) : messages.tailMap(after, false)).values()) {
+            String name = one.getMessage().getTopic();
+            if (!name.startsWith(prefix) || (!MqttFilters.hasWildcard(filter) && !name.equals(filter))) {
+                break;
+            }
+            Ref ref = Ref.of(one.getPosition());
+            // A message at or after the subscription's start arrives through the feed.
+            boolean earlier = request.getCursor().getEndsCount() == 0
+                    || ref.offset() < ends.get(ref.partition())
+                    || shard.feeds.of(ref.partition()) == null;
+            if (earlier && MqttFilters.matches(filter, name) && !shard.isExpired(one.getMessage())) {
+                page.addMessages(one);
+                size += one.getSerializedSize();
+            }
+            if (size >= PAGE_BYTES
+                    || page.getMessagesCount() >= request.getMaxMessages()
+                    || ++examined >= NAMES_EXAMINED_MAX) {
+                return page.setContinueAfter(name);
+            }
+        }
+        return page;
+    }
+
+    /** Asks for the next page of the session's first cursor. */
+    void ask(Attachment to) {
+        RetainedCursor cursor = to.session.retained.get(0);
+        if (to.askingRetained || !shard.deliveries.canSend(to, 0) || !shard.deliveries.canSend(to, 1)) {
+            return;
+        }
+        to.askingRetained = true;
+        ReadRetained.Builder read = ReadRetained.newBuilder()
+                .setCursor(cursor)
+                .setMaxMessages(Math.min(PAGE_MESSAGES, shard.deliveries.freeSlots(to)));
+        shard.callShard(cursor.getShard(), LinkRequest.newBuilder().setRetained(read), response -> {
+            to.askingRetained = false;
+            if (to.isCurrent() && Calls.isOk(response) && to.session.retained.indexOf(cursor) == 0) {
+                deliver(to, cursor, response);
+            }
+            shard.deliveries.wake(to.session);
+        });
+    }
+
+    private void deliver(Attachment to, RetainedCursor cursor, LinkResponse page) {
+        Session session = to.session;
+        List<MqttSubscription> subscription = List.of(
+                requireNonNull(session.subscriptions.get(cursor.getFilter())).options());
+        shard.writer.changed(session);
+        for (LoggedMessage one : page.getMessagesList()) {
+            DeliverableMessage match = new DeliverableMessage(one.getMessage(), subscription);
+            if (!shard.deliveries.canSend(to, match.qos())) {
+                return;
+            }
+            if (!(subscription.get(0).getNoLocal()
+                    && one.getMessage().getClientId().equals(session.clientId))) {
+                shard.deliveries.deliver(to, Ref.of(one.getPosition()), match, true, null);
+            }
+            session.retained.set(
+                    0, cursor.toBuilder().setAfter(one.getMessage().getTopic()).build());
+        }
+        if (!page.getContinueAfter().isEmpty()) {
+            session.retained.set(
+                    0, cursor.toBuilder().setAfter(page.getContinueAfter()).build());
+        } else if (MqttFilters.hasWildcard(cursor.getFilter())
+                && cursor.getShard() + 1 < shard.cores.view().shards().size()) {
+            session.retained.set(
+                    0,
+                    cursor.toBuilder()
+                            .setShard(cursor.getShard() + 1)
+                            .clearAfter()
+                            .build());
+        } else {
+            session.retained.remove(0);
+        }
+    }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.pubsub.session;
+
+import io.varve.proto.MqttFilters;
+import io.varve.proto.coordinator.v1.RetainedCursor;
+import io.varve.proto.coordinator.v1.StoredConnection;
+import io.varve.proto.coordinator.v1.StoredDelivery;
+import io.varve.proto.v1.MqttMessage;
+import io.varve.proto.v1.MqttSubscription;
+import io.varve.pubsub.route.DataPartition;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The state of one client id, or of one shared subscription's group. */
+final class Session {
+    /** @param starts the first offsets that can match (M7) */
+    record Subscription(MqttSubscription options, Offsets starts) {
+        String filter() {
+            return MqttFilters.unshared(options.getFilter());
+        }
+    }
+
+    /** A match that has no packet id yet. One of QoS 0 is never stored (M9). */
+    record Pending(Ref ref, boolean atMostOnce) {}
+
+    /** A delivery that has a packet id. */
+    static final class InFlight {
+        final Ref ref;
+        final int qos;
+        final boolean retained;
+        boolean received;
+        boolean committed = true; // whether its current step may be sent (M2)
+        boolean duplicate;
+
+        /** The shared subscription that the message is from. Such a delivery is not stored. */
+        @Nullable
+        String share;
+
+        InFlight(Ref ref, int qos, boolean retained) {
+            this.ref = ref;
+            this.qos = qos;
+            this.retained = retained;
+        }
+    }
+
+    final String clientId;
+    final Map<String, Subscription> subscriptions = new LinkedHashMap<>(2);
+    final Map<Integer, InFlight> inFlight = new LinkedHashMap<>(2);
+    final Deque<Pending> pending = new ArrayDeque<>(1);
+
+    /** Where the session has fallen behind: matches from this offset on are found by a scan. */
+    final Map<DataPartition, Long> scans = new TreeMap<>();
+
+    /** The offset after the session's last match, until the shard's stored position has reached it. */
+    final Map<DataPartition, Long> marks = new TreeMap<>();
+
+    final Map<Integer, Intent> intents = new TreeMap<>();
+    final List<RetainedCursor> retained = new ArrayList<>(0);
+
+    /** The ids of finished QoS 2 deliveries whose removal is not committed (M10). */
+    final Set<Integer> cooling = new TreeSet<>();
+
+    /** Null if the session does not exist, although its records still may. */
+    @Nullable
+    StoredConnection connection;
+
+    @Nullable
+    Attachment attachment;
+
+    @Nullable
+    Group group;
+
+    Subscriptions.@Nullable Request subscribing;
+    int scanTurn;
+    int lastPacketId;
+    long deadlineMillis = Long.MAX_VALUE; // of the will or the expiry, on the wall clock
+
+    /** Rises when the subscriptions change, which voids the scans in flight. */
+    int generation;
+
+    boolean reading; // a scan or a fetch is in flight
+
+    // What the log has, or will have when the writes in flight commit.
+    @Nullable
+    StoredConnection writtenConnection;
+
+    boolean subscriptionsChanged;
+    boolean subscriptionsWritten;
+    StoredDelivery writtenDelivery = StoredDelivery.getDefaultInstance();
+    boolean deliveryWritten;
+
+    Session(String clientId) {
+        this.clientId = clientId;
+    }
+
+    /** A member gets the messages of a shared subscription from its group, and does not match them itself. */
+    boolean matchesItself(Subscription subscription) {
+        return group != null || !MqttFilters.isShared(subscription.options().getFilter());
+    }
+
+    /** Returns the subscriptions that a record matches. */
+    List<MqttSubscription> matching(Ref ref, MqttMessage message) {
+        List<MqttSubscription> found = new ArrayList<>(1);
+        for (Subscription subscription : subscriptions.values()) {
+            if (matchesItself(subscription)
+                    && ref.offset() >= subscription.starts().get(ref.partition())
+                    && !(subscription.options().getNoLocal()
+                            && message.getClientId().equals(clientId))
+                    && MqttFilters.matches(subscription.filter(), message.getTopic())) {
+                found.add(subscription.options());
+            }
+        }
+        return found;
+    }
+
+    static int qosOf(MqttMessage message, List<MqttSubscription> matching) {
+        int qos = 0;
+        for (MqttSubscription subscription : matching) {
+            qos = Math.max(qos, subscription.getQos());
+        }
+        return Math.min(qos, message.getQos());
+    }
+}

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.pubsub.session;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.varve.coordinator.core.Entry;
+import io.varve.proto.coordinator.v1.MqttRecord;
+import io.varve.proto.coordinator.v1.MqttRecordKey;
+import io.varve.proto.coordinator.v1.StoredConnection;
+import io.varve.proto.coordinator.v1.StoredDelivery;
+import io.varve.proto.coordinator.v1.StoredInFlight;
+import io.varve.proto.coordinator.v1.StoredSubscription;
+import io.varve.proto.coordinator.v1.StoredSubscriptions;
+import io.varve.pubsub.route.DataPartition;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Converts between a shard's state and the records of {@code __mqtt_state}. */
+final class SessionRecords {
+    private static final int VERSION = 1;
+
+    /** A session stores this many pending matches, and then positions to scan from. */
+    static final int STORED_PENDING_MAX = 32;
+
+    @SuppressWarnings("ArrayRecordComponent")
+    private record Stored(byte[] key, byte @Nullable [] value) implements Entry {}
+
+    private SessionRecords() {}
+
+    static Entry entry(MqttRecordKey.Builder key, MqttRecord.@Nullable Builder value) {
+        return new Stored(
+                key.build().toByteArray(),
+                value == null ? null : value.setVersion(VERSION).build().toByteArray());
+    }
+
+    static void load(Shard shard, ByteBuffer keyBytes, @Nullable ByteBuffer valueBytes)
+            throws InvalidProtocolBufferException {
+        MqttRecordKey key = MqttRecordKey.parseFrom(keyBytes);
+        MqttRecord value = valueBytes == null ? MqttRecord.getDefaultInstance() : MqttRecord.parseFrom(valueBytes);
+        if (value.getVersion() > VERSION) {
+            throw new IllegalStateException("the record has format version " + value.getVersion()
+                    + ", and this node reads up to version " + VERSION);
+        }
+        switch (key.getKeyCase()) {
+            case CONNECTION -> {
+                Session session = shard.session(key.getConnection());
+                session.connection = value.hasConnection() ? value.getConnection() : null;
+                session.writtenConnection = session.connection;
+                if (session.connection == null) { // The other tombstones precede this one.
+                    shard.sessions.remove(session.clientId);
+                }
+            }
+            case SUBSCRIPTIONS -> loadSubscriptions(shard.session(key.getSubscriptions()), value);
+            case DELIVERY -> {
+                Session session = shard.session(key.getDelivery());
+                session.writtenDelivery = value.getDelivery();
+                session.deliveryWritten = value.hasDelivery();
+            }
+            case WILL -> shard.wills.load(key.getWill(), value.hasWill() ? value.getWill() : null);
+            case RETAINED -> shard.retained.load(key.getRetained(), value.hasRetained() ? value.getRetained() : null);
+            case POSITIONS -> shard.writer.loadPositions(value.getPositions());
+            case KEY_NOT_SET -> throw new IllegalStateException("the record's key is of an unknown kind");
+        }
+    }
+
+    private static void loadSubscriptions(Session session, MqttRecord value) {
+        session.subscriptions.clear();
+        session.subscriptionsWritten = value.hasSubscriptions();
+        for (StoredSubscription one : value.getSubscriptions().getSubscriptionsList()) {
+            session.subscriptions.put(
+                    one.getSubscription().getFilter(),
+                    new Session.Subscription(one.getSubscription(), Offsets.of(one.getStartsList())));
+        }
+        session.group =
+                session.subscriptions.isEmpty() || value.getSubscriptions().getMembersCount() == 0
+                        ? null
+                        : new Group(value.getSubscriptions().getMembersList());
+    }
+
+    /** Rebuilds a loaded session's deliveries from its last record. */
+    static void restoreDelivery(Session session) {
+        StoredDelivery stored = session.writtenDelivery;
+        for (StoredInFlight one : stored.getInFlightList()) {
+            Session.InFlight delivery =
+                    new Session.InFlight(Ref.of(one.getPosition()), one.getQos(), one.getRetained());
+            delivery.received = one.getReceived();
+            delivery.duplicate = true;
+            session.inFlight.put(one.getPacketId(), delivery);
+        }
+        stored.getPendingList().forEach(at -> session.pending.add(new Session.Pending(Ref.of(at), false)));
+        stored.getScansList().forEach(at -> session.scans.put(DataPartition.of(at), at.getOffset()));
+        stored.getMarksList().forEach(at -> session.marks.put(DataPartition.of(at), at.getOffset()));
+        stored.getIntentsList().forEach(intent -> session.intents.put(intent.getPacketId(), Intent.of(intent)));
+        session.retained.addAll(stored.getRetainedList());
+        session.lastPacketId = stored.getLastPacketId();
+        session.writtenDelivery =
+                stored.toBuilder().clearMarks().clearLastPacketId().build();
+    }
+
+    /** Adds the records of the session's parts that have changed. */
+    static void addChanges(Session session, Offsets storedPositions, List<Entry> entries) {
+        String id = session.clientId;
+        StoredConnection connection = session.connection;
+        if (session.subscriptionsChanged && (session.subscriptionsWritten || !session.subscriptions.isEmpty())) {
+            session.subscriptionsWritten = !session.subscriptions.isEmpty();
+            entries.add(entry(
+                    MqttRecordKey.newBuilder().setSubscriptions(id),
+                    session.subscriptionsWritten
+                            ? MqttRecord.newBuilder().setSubscriptions(subscriptions(session))
+                            : null));
+        }
+        session.subscriptionsChanged = false;
+
+        session.marks.entrySet().removeIf(mark -> mark.getValue() <= storedPositions.get(mark.getKey()));
+        StoredDelivery delivery = delivery(session);
+        if (connection == null ? session.deliveryWritten : !delivery.equals(session.writtenDelivery)) {
+            session.writtenDelivery = delivery;
+            session.deliveryWritten = connection != null;
+            StoredDelivery.Builder whole = delivery.toBuilder().setLastPacketId(session.lastPacketId);
+            session.marks.forEach((partition, offset) -> whole.addMarks(partition.at(offset)));
+            entries.add(entry(
+                    MqttRecordKey.newBuilder().setDelivery(id),
+                    connection == null ? null : MqttRecord.newBuilder().setDelivery(whole)));
+        }
+
+        if (!Objects.equals(connection, session.writtenConnection)) {
+            session.writtenConnection = connection;
+            entries.add(entry(
+                    MqttRecordKey.newBuilder().setConnection(id),
+                    connection == null ? null : MqttRecord.newBuilder().setConnection(connection)));
+        }
+    }
+
+    static StoredSubscriptions subscriptions(Session session) {
+        StoredSubscriptions.Builder all = StoredSubscriptions.newBuilder();
+        for (Session.Subscription one : session.subscriptions.values()) {
+            if (session.subscribing == null
+                    || !session.subscribing.added.contains(one.options().getFilter())) {
+                all.addSubscriptions(StoredSubscription.newBuilder()
+                        .setSubscription(one.options())
+                        .addAllStarts(one.starts().encode()));
+            }
+        }
+        return session.group == null
+                ? all.build()
+                : all.addAllMembers(session.group.members.keySet()).build();
+    }
+
+    /** Leaves out the marks and the last packet id, whose changes alone need no write. */
+    private static StoredDelivery delivery(Session session) {
+        StoredDelivery.Builder stored = StoredDelivery.newBuilder().addAllRetained(session.retained);
+        session.inFlight.forEach((packetId, one) -> {
+            if (one.share == null) {
+                stored.addInFlight(StoredInFlight.newBuilder()
+                        .setPacketId(packetId)
+                        .setPosition(one.ref.position())
+                        .setQos(one.qos)
+                        .setReceived(one.received)
+                        .setRetained(one.retained));
+            }
+        });
+        Map<DataPartition, Long> scans = new TreeMap<>(session.scans);
+        Stream<Ref> leased = session.group == null ? Stream.of() : session.group.leased();
+        Stream.concat(
+                        leased,
+                        session.pending.stream()
+                                .filter(one -> !one.atMostOnce())
+                                .map(Session.Pending::ref))
+                .forEachOrdered(ref -> {
+                    if (stored.getPendingCount() < STORED_PENDING_MAX) {
+                        stored.addPending(ref.position());
+                    } else {
+                        scans.merge(ref.partition(), ref.offset(), Math::min);
+                    }
+                });
+        scans.forEach((partition, offset) -> stored.addScans(partition.at(offset)));
+        session.intents.forEach((packetId, intent) -> {
+            if (intent.from != null) {
+                stored.addIntents(intent.encode(packetId));
+            }
+        });
+        return stored.build();
+    }
+}

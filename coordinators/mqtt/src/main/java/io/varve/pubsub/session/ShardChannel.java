@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.pubsub.session;
+
+import io.varve.proto.internal.v1.DeliverMessage;
+import io.varve.proto.internal.v1.LinkMessage;
+import io.varve.proto.internal.v1.SessionPacket;
+import io.varve.proto.internal.v1.ShardBatch;
+import io.varve.proto.v1.MqttMessage;
+import io.varve.pubsub.link.Cores;
+import io.varve.pubsub.link.Origin;
+import io.varve.pubsub.link.Peers;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The shard's end of the channel from one relay (M12). */
+final class ShardChannel {
+    final Origin origin;
+    final long number;
+    final Map<Long, Attachment> attachments = new LinkedHashMap<>();
+
+    /** M9: the log's ends when the channel opened. An earlier channel may have delivered what is below them. */
+    final Offsets liveFrom = new Offsets();
+
+    long received;
+    long heardMillis;
+    boolean ended;
+    private final Cores cores;
+    private final int shard;
+    private ShardBatch.Builder batch = ShardBatch.newBuilder();
+    private @Nullable MqttMessage lastMessage;
+    private int batchBytes;
+    private long sent;
+    private long sentMillis;
+
+    ShardChannel(Cores cores, int shard, Origin origin, long number) {
+        this.cores = cores;
+        this.shard = shard;
+        this.origin = origin;
+        this.number = number;
+    }
+
+    void send(SessionPacket.Builder packet) {
+        if (ended) {
+            return;
+        }
+        batch.addPackets(packet);
+        batchBytes += 64;
+        if (batchBytes >= Peers.FRAME_BYTES) {
+            sendBatch();
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // A message that fans out is one object.
+    void deliver(SessionPacket.Builder packet, DeliverMessage.Builder flags, MqttMessage message) {
+        if (message != lastMessage) {
+            lastMessage = message;
+            batch.addMessages(message);
+            batchBytes += message.getSerializedSize();
+        }
+        send(packet.setDeliver(flags.setMessage(batch.getMessagesCount() - 1)));
+    }
+
+    /** Sends the packets of this turn, or a heartbeat if one is due. */
+    void flush() {
+        if (batch.getPacketsCount() > 0 || sent == 0 || cores.steadyMillis() - sentMillis >= Cores.HEARTBEAT_MILLIS) {
+            sendBatch();
+        }
+    }
+
+    void reset() {
+        batch = ShardBatch.newBuilder().setReset(true);
+        sendBatch();
+        ended = true;
+    }
+
+    private void sendBatch() {
+        batch.setShard(shard)
+                .setIncarnation(origin.incarnation())
+                .setChannel(number)
+                .setSequence(sent++);
+        cores.peers().send(origin.nodeId(), LinkMessage.newBuilder().setShard(batch));
+        batch = ShardBatch.newBuilder();
+        lastMessage = null;
+        batchBytes = 0;
+        sentMillis = cores.steadyMillis();
+    }
+}

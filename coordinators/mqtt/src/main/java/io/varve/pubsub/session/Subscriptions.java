@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.pubsub.session;
+
+import io.varve.proto.MqttFilters;
+import io.varve.proto.coordinator.v1.RetainedCursor;
+import io.varve.proto.internal.v1.ReasonList;
+import io.varve.proto.internal.v1.ShareRequest;
+import io.varve.proto.v1.MqttSubscription;
+import io.varve.pubsub.device.ReasonCodes;
+import io.varve.pubsub.link.Calls;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/** Handles SUBSCRIBE and UNSUBSCRIBE. */
+final class Subscriptions {
+    private static final long TIMEOUT_MILLIS = 10_000;
+
+    /** With its other parts, a session must fit into one batch. */
+    private static final int STORED_BYTES_MAX = 256 << 10;
+
+    private final Shard shard;
+    private final Set<Request> requests = new LinkedHashSet<>(); // in the order of their deadlines
+
+    Subscriptions(Shard shard) {
+        this.shard = shard;
+    }
+
+    void loaded(Session session) {
+        session.subscriptions.values().stream()
+                .filter(session::matchesItself)
+                .forEach(one -> shard.registrations.add(one.filter(), session));
+    }
+
+    void subscribe(Attachment from, int packetId, List<MqttSubscription> wanted) {
+        from.subscribing = true; // Matches wait for the SUBACK.
+        subscribe(from.session, wanted, reasons -> {
+            from.send(from.packet(packetId).setReasons(ReasonList.newBuilder().addAllReasons(reasons)));
+            from.subscribing = false;
+            shard.memberships.follow(from);
+            shard.deliveries.wake(from.session);
+        });
+    }
+
+    /** Registers the filters, finds their start offsets, commits them, and then reports the reason codes (M2, M7). */
+    void subscribe(Session session, List<MqttSubscription> wanted, Consumer<List<Integer>> done) {
+        abort(session);
+        Request request = new Request(session, done);
+        requests.add(request);
+        session.subscribing = request;
+        Set<UUID> sources = new HashSet<>();
+        for (MqttSubscription options : wanted) {
+            Session.Subscription before = session.subscriptions.get(options.getFilter());
+            Session.Subscription next =
+                    new Session.Subscription(options, before == null ? request.ends : before.starts());
+            if (shard.cores.view().routes().isInwardOnly(next.filter())) {
+                request.reasons.add(ReasonCodes.UNSPECIFIED_ERROR);
+            } else if (before == null
+                    && session.subscriptions.size() >= shard.cores.limits().subscriptionsPerSession()) {
+                request.reasons.add(ReasonCodes.QUOTA_EXCEEDED);
+            } else {
+                request.add(next, before == null, sources);
+            }
+        }
+        changed(session);
+        shard.feeds.findEnds(
+                shard.feeds.all().stream()
+                        .filter(feed -> sources.contains(feed.partition.topicId()))
+                        .toList(),
+                request.ends,
+                request::arrived);
+    }
+
+    void unsubscribe(Attachment from, int packetId, List<MqttSubscription> unwanted) {
+        ReasonList.Builder reasons = ReasonList.newBuilder();
+        for (MqttSubscription one : unwanted) {
+            reasons.addReasons(
+                    remove(from.session, one.getFilter()) ? ReasonCodes.SUCCESS : ReasonCodes.NO_SUBSCRIPTION_EXISTED);
+        }
+        shard.memberships.follow(from);
+        shard.writer.commit(from.session, () -> from.send(from.packet(packetId).setReasons(reasons))); // M2
+    }
+
+    void removeAll(Session session) {
+        abort(session);
+        List.copyOf(session.subscriptions.keySet()).forEach(filter -> remove(session, filter));
+    }
+
+    /** Undoes the session's SUBSCRIBE that is not complete, if there is one. */
+    void abort(Session session) {
+        if (session.subscribing != null) {
+            session.subscribing.fail(ReasonCodes.UNSPECIFIED_ERROR);
+        }
+    }
+
+    private boolean remove(Session session, String filter) {
+        Session.Subscription removed = session.subscriptions.remove(filter);
+        if (removed == null) {
+            return false;
+        }
+        if (session.matchesItself(removed)) {
+            shard.registrations.remove(removed.filter(), session);
+        } else {
+            shard.memberships.release(filter, session.clientId);
+        }
+        session.retained.removeIf(cursor -> cursor.getFilter().equals(filter));
+        changed(session);
+        return true;
+    }
+
+    private static void changed(Session session) {
+        session.generation++;
+        session.subscriptionsChanged = true;
+    }
+
+    void tick() {
+        while (!requests.isEmpty() && requests.iterator().next().deadlineMillis <= shard.cores.steadyMillis()) {
+            requests.iterator().next().fail(ReasonCodes.UNSPECIFIED_ERROR);
+        }
+    }
+
+    /** One SUBSCRIBE that waits for offsets and groups. Its new subscriptions match already, but are not stored. */
+    final class Request {
+        final Set<String> added = new LinkedHashSet<>();
+        private final Session session;
+        private final Consumer<List<Integer>> done;
+        private final Offsets ends = new Offsets();
+        private final List<Integer> reasons = new ArrayList<>();
+        private final Set<String> withRetained = new LinkedHashSet<>();
+        private final long deadlineMillis = shard.cores.steadyMillis() + TIMEOUT_MILLIS;
+        private int missing = 1;
+
+        private Request(Session session, Consumer<List<Integer>> done) {
+            this.session = session;
+            this.done = done;
+        }
+
+        private void add(Session.Subscription subscription, boolean isNew, Set<UUID> sources) {
+            MqttSubscription options = subscription.options();
+            if (isNew) {
+                added.add(options.getFilter());
+            }
+            if (!session.matchesItself(subscription)) {
+                options = options.toBuilder()
+                        .setQos(Math.min(1, options.getQos()))
+                        .build();
+                missing++;
+                join(options.getFilter());
+            } else {
+                sources.addAll(shard.cores.view().routes().sourcesOf(subscription.filter()));
+                if (isNew) {
+                    shard.registrations.add(subscription.filter(), session);
+                }
+                if (options.getRetainHandling() == 0 || (options.getRetainHandling() == 1 && isNew)) {
+                    withRetained.add(options.getFilter());
+                }
+            }
+            session.subscriptions.put(options.getFilter(), new Session.Subscription(options, subscription.starts()));
+            reasons.add(options.getQos());
+        }
+
+        private void join(String group) {
+            shard.memberships.call(
+                    group,
+                    session.clientId,
+                    ShareRequest.newBuilder().setKind(ShareRequest.Kind.KIND_JOIN),
+                    response -> {
+                        if (Calls.isOk(response)) {
+                            arrived();
+                        } else if (requests.contains(this)) {
+                            join(group);
+                        }
+                    });
+        }
+
+        private void arrived() {
+            if (--missing > 0 || !requests.contains(this)) {
+                return;
+            }
+            session.subscribing = null;
+            if (SessionRecords.subscriptions(session).getSerializedSize() > STORED_BYTES_MAX) {
+                fail(ReasonCodes.QUOTA_EXCEEDED);
+                return;
+            }
+            for (String filter : withRetained) {
+                session.retained.removeIf(cursor -> cursor.getFilter().equals(filter));
+                int first =
+                        MqttFilters.hasWildcard(filter) ? 0 : shard.cores.view().shardOf(filter);
+                session.retained.add(RetainedCursor.newBuilder()
+                        .setFilter(filter)
+                        .addAllEnds(ends.encode())
+                        .setShard(first)
+                        .build());
+            }
+            finish();
+        }
+
+        private void fail(int reason) {
+            added.forEach(filter -> remove(session, filter));
+            reasons.replaceAll(granted -> granted < ReasonCodes.UNSPECIFIED_ERROR ? reason : granted);
+            finish();
+        }
+
+        private void finish() {
+            requests.remove(this);
+            session.subscribing = null;
+            changed(session);
+            shard.writer.commit(session, () -> done.accept(reasons));
+        }
+    }
+}

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.pubsub;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.coordinator.ManualLoop;
+import io.varve.pubsub.dispatch.DataLogs;
+import io.varve.pubsub.dispatch.Page;
+import io.varve.pubsub.link.MqttLimits;
+import io.varve.pubsub.link.MqttNetwork;
+import io.varve.pubsub.link.MqttObserver;
+import io.varve.pubsub.link.MqttStatus;
+import io.varve.pubsub.link.MqttView;
+import io.varve.pubsub.route.DataPartition;
+import io.varve.pubsub.route.Route;
+import io.varve.pubsub.route.Routes;
+import io.varve.record.BatchHeader;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The cores of three nodes in virtual time, with three shards and the route {@code #} to a topic of two partitions. */
+final class TestCluster {
+    static final int NODES = 3;
+
+    private static final UUID TOPIC = new UUID(0, 1);
+    private static final Routes ROUTES = new Routes(1, List.of(new Route("#", TOPIC, true, true, List.of())));
+    private static final int STEP_MILLIS = 10;
+
+    final Random random;
+    final List<MemoryPartition> shards = IntStream.range(0, NODES)
+            .mapToObj(node -> new MemoryPartition(this, node))
+            .toList();
+    final List<MemoryPartition> data = List.of(new MemoryPartition(this, 0), new MemoryPartition(this, 1));
+    final List<TestDevice> devices = new ArrayList<>();
+    final MqttNode[] nodes = new MqttNode[NODES];
+
+    /** The probability with which a frame is lost or an append fails. */
+    double faultRate;
+
+    private final ManualLoop[] loops = new ManualLoop[NODES];
+    private final Deque<Runnable> nextStep = new ArrayDeque<>();
+    private long nowMillis;
+
+    TestCluster(long seed) {
+        random = new Random(seed);
+        IntStream.range(0, NODES).forEach(this::start);
+        publishView();
+        IntStream.range(0, NODES).forEach(shard -> nodes[shard].runtime().onLeading(shard, 1, shards.get(shard)));
+    }
+
+    private void start(int node) {
+        loops[node] = new ManualLoop();
+        loops[node].advance(nowMillis);
+        MqttNetwork network = (to, frame) -> {
+            if (!fault()) {
+                later(() -> nodes[to].receive(frame));
+            }
+        };
+        nodes[node] = new MqttNode(
+                node,
+                random.nextLong(),
+                MqttLimits.DEFAULT,
+                new MqttNode.Ports(network, new Logs(node), MqttObserver.NONE),
+                loops[node],
+                (doing, cause) -> {
+                    throw new AssertionError(doing, cause);
+                });
+    }
+
+    boolean fault() {
+        return random.nextDouble() < faultRate;
+    }
+
+    void later(Runnable task) {
+        nextStep.add(task);
+    }
+
+    /** Replaces a node's process. Its sockets close, and its partitions get other leaders. */
+    void crash(int node) {
+        start(node);
+        devices.stream().filter(device -> device.node == node).forEach(TestDevice::socketClosed);
+        moveLeaders(node);
+    }
+
+    /** Moves the leaderships of a node to the next one. */
+    void moveLeaders(int from) {
+        int to = (from + 1) % NODES;
+        List<MemoryPartition> moved = Stream.concat(shards.stream(), data.stream())
+                .filter(partition -> partition.leader == from)
+                .toList();
+        moved.forEach(partition -> {
+            partition.leader = to;
+            partition.epoch++;
+        });
+        publishView();
+        for (MemoryPartition shard : moved.stream().filter(shards::contains).toList()) {
+            nodes[from].runtime().onLeadingEnded(shards.indexOf(shard), shard.epoch);
+            nodes[to].runtime().onLeading(shards.indexOf(shard), shard.epoch, shard);
+        }
+    }
+
+    private void publishView() {
+        MqttView view = new MqttView(leaders(shards), ROUTES, Map.of(TOPIC, leaders(data)));
+        Arrays.stream(nodes).forEach(node -> node.viewChanged(view));
+    }
+
+    private static List<MqttView.Leader> leaders(List<MemoryPartition> partitions) {
+        return partitions.stream()
+                .map(one -> new MqttView.Leader(one.leader, one.epoch))
+                .toList();
+    }
+
+    void run(long millis) {
+        for (long end = nowMillis + millis; nowMillis < end; nowMillis += STEP_MILLIS) {
+            for (int left = nextStep.size(); left > 0; left--) {
+                nextStep.remove().run();
+            }
+            Arrays.stream(loops).forEach(loop -> loop.advance(STEP_MILLIS));
+        }
+    }
+
+    void runUntil(BooleanSupplier condition) {
+        for (long deadline = nowMillis + 120_000; !condition.getAsBoolean(); run(STEP_MILLIS)) {
+            assertThat(nowMillis)
+                    .as("the virtual time at which the condition still does not hold")
+                    .isLessThan(deadline);
+        }
+    }
+
+    List<String> loggedPayloads() {
+        return data.stream()
+                .flatMap(partition -> partition.records().stream())
+                .map(record -> UTF_8.decode(record.value()).toString())
+                .toList();
+    }
+
+    int sum(ToIntFunction<MqttStatus> gauge) {
+        var futures = Arrays.stream(nodes).map(MqttNode::status).toList();
+        run(STEP_MILLIS);
+        return futures.stream()
+                .flatMap(future -> future.join().stream())
+                .mapToInt(gauge)
+                .sum();
+    }
+
+    private final class Logs implements DataLogs {
+        private final int node;
+
+        Logs(int node) {
+            this.node = node;
+        }
+
+        @Override
+        public Positions positions(DataPartition partition, int leaderEpoch) {
+            MemoryPartition log = data.get(partition.partition());
+            return log.leader == node && log.epoch == leaderEpoch
+                    ? new Positions(0, log.committedOffset, log.committedOffset, log.endOffset())
+                    : null;
+        }
+
+        @Override
+        public int maxBatchBytes(UUID topicId) {
+            return 1 << 20;
+        }
+
+        @Override
+        public void append(DataPartition partition, int leaderEpoch, ByteBuffer batch, Appending appending) {
+            data.get(partition.partition()).write(leaderEpoch, batch).whenComplete((offset, failure) -> {
+                if (failure == null) {
+                    appending.onAppended(offset);
+                } else {
+                    appending.onFailed(failure.getMessage());
+                }
+            });
+        }
+
+        @Override
+        public void read(
+                DataPartition partition,
+                int leaderEpoch,
+                long offset,
+                boolean stable,
+                Parser parser,
+                Consumer<Page> done) {
+            data.get(partition.partition())
+                    .read(offset, batch -> done.accept(parser.parse(batch, BatchHeader.nextOffset(batch, 0))));
+        }
+    }
+}
