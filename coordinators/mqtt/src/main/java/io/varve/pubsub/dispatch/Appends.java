@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.dispatch;
 
-
 import io.varve.proto.internal.v1.AppendMessages;
 import io.varve.proto.internal.v1.LinkResponse;
 import io.varve.pubsub.link.Cores;
