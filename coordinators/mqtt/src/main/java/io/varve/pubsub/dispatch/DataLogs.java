@@ -22,7 +22,7 @@ public interface DataLogs {
         /** The topic will never accept this batch, for example because it is too large. */
         void onRefused(String why);
 
-        /** The append has failed for now. The batch is below the log end offset, or never will be. */
+        /** The append has failed and may be retried. The batch is below the log end offset, or never will be. */
         void onFailed(String why);
     }
 

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** An offset for each partition, which is 0 unless set. */
+/** An offset for each partition; 0 by default. */
 final class Offsets {
     private final Map<UUID, long[]> byTopic = new TreeMap<>();
 
