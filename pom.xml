@@ -32,6 +32,7 @@
     <module>broker</module>
     <module>listeners/grpc</module>
     <module>listeners/kafka</module>
+    <module>listeners/mqtt</module>
     <module>client</module>
     <module>cluster-node</module>
     <module>dev/simulation</module>
@@ -52,7 +53,7 @@
     <grpc.version>1.83.0</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
     <googleapis.version>2.79.0</googleapis.version>
-    <netty.version>4.2.15.Final</netty.version>
+    <netty.version>4.2.21.Final</netty.version>
     <ratis.version>3.3.0</ratis.version>
     <micrometer.version>1.17.2</micrometer.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -86,6 +87,8 @@
     <archunit.version>1.5.0</archunit.version>
     <kafka.version>4.3.1</kafka.version>
     <yammer-metrics.version>2.2.0</yammer-metrics.version>
+    <hivemq.version>1.4.2</hivemq.version>
+    <paho.version>1.2.5</paho.version>
     <selenium.version>4.53.0</selenium.version>
     <axe.version>4.11.1</axe.version>
     <testcontainers.version>2.0.5</testcontainers.version>
@@ -181,6 +184,11 @@
       <dependency>
         <groupId>io.varve</groupId>
         <artifactId>varve-kafka-listener</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.varve</groupId>
+        <artifactId>varve-mqtt-listener</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

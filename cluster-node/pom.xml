@@ -58,6 +58,10 @@
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-mqtt-coordinator</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-coordinator-runtime</artifactId>
     </dependency>
     <dependency>
@@ -78,6 +82,10 @@
     <dependency>
       <groupId>io.varve</groupId>
       <artifactId>varve-kafka-listener</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
+      <artifactId>varve-mqtt-listener</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -65,9 +65,15 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Only for the rules on the sources. -->
-      <groupId>io.varve</groupId>
-      <artifactId>varve-mqtt-coordinator</artifactId>
+      <groupId>com.hivemq</groupId>
+      <artifactId>hivemq-mqtt-client</artifactId>
+      <version>${hivemq.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.eclipse.paho</groupId>
+      <artifactId>org.eclipse.paho.client.mqttv3</artifactId>
+      <version>${paho.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -58,6 +58,10 @@
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-mqtt-coordinator</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-client</artifactId>
     </dependency>
     <dependency>
