@@ -298,6 +298,28 @@ public final class Partition {
         return start;
     }
 
+    /** Whether the replica leads in this epoch, and its published high watermark is the end of the committed records (P17, I12). */
+    public boolean knowsEnd(int leaderEpoch) {
+        return leaderEpoch > 0 && shell.publishedEpochOfKnownEnd() == leaderEpoch;
+    }
+
+    /** Runs a task on the loop, when the published offsets include every append whose result has been reported. */
+    public void whenPublished(Runnable task) {
+        loop.post(() -> {
+            shell.publish();
+            task.run();
+        });
+    }
+
+    public long logStartOffset() {
+        return log.logStartOffset();
+    }
+
+    /** The log end offset as the loop last published it. */
+    public long logEndOffset() {
+        return shell.publishedLogEndOffset();
+    }
+
     /** End of the committed records as the loop last published it. */
     public long highWatermark() {
         return shell.publishedHighWatermark();

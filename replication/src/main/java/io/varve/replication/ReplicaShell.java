@@ -50,6 +50,7 @@ final class ReplicaShell extends LoopMember {
     private volatile long highWatermark;
     private volatile long logEndOffset;
     private volatile long lastStableOffset;
+    private volatile int epochOfKnownEnd;
     private volatile long oldestTransactionMillis = -1;
 
     ReplicaShell(
@@ -292,7 +293,13 @@ final class ReplicaShell extends LoopMember {
         publish();
     }
 
-    private void publish() {
+    void publish() {
+        Leader leader = replica.leader();
+        int epoch = leader != null && leader.knowsLatestOffset() && !leader.mayBeDeposed() ? leader.leaderEpoch() : 0;
+        if (epoch != epochOfKnownEnd) {
+            epochOfKnownEnd = 0; // No thread may take the offsets of one leadership for those of another.
+        }
+
         logEndOffset = log.stagedEndOffset();
         if (highWatermark != replica.highWatermark()) {
             highWatermark = replica.highWatermark();
@@ -305,6 +312,9 @@ final class ReplicaShell extends LoopMember {
         long oldest = transactions == null ? -1 : transactions.oldestStartMillis(replica.highWatermark());
         if (oldestTransactionMillis != oldest) {
             oldestTransactionMillis = oldest;
+        }
+        if (epoch != epochOfKnownEnd) {
+            epochOfKnownEnd = epoch;
         }
         Published before = published;
         Role state = replica.role();
@@ -398,6 +408,10 @@ final class ReplicaShell extends LoopMember {
 
     Published published() {
         return published;
+    }
+
+    int publishedEpochOfKnownEnd() {
+        return epochOfKnownEnd;
     }
 
     long publishedHighWatermark() {

@@ -41,7 +41,8 @@ public final class PeerChannels implements AutoCloseable {
         CALLS,
         DATA,
         CATCH_UP,
-        CONTROL
+        CONTROL,
+        MQTT
     }
 
     private record Key(int nodeId, Use use) {}

@@ -10,6 +10,7 @@ import io.varve.coordinator.core.Step;
 import io.varve.loop.Loop;
 import io.varve.proto.internal.v1.LinkMessage;
 import io.varve.proto.internal.v1.LinkRequest;
+import io.varve.proto.internal.v1.LinkResponse;
 import io.varve.proto.internal.v1.MqttFrame;
 import io.varve.proto.internal.v1.RelayBatch;
 import io.varve.proto.internal.v1.ShardBatch;
@@ -53,6 +54,7 @@ public final class MqttNode implements AutoCloseable {
     private final Cores cores;
     private final Relay relay;
     private final Dispatcher dispatcher;
+    private boolean ticking;
 
     /**
      * @param incarnation a random number that identifies this process
@@ -84,7 +86,6 @@ public final class MqttNode implements AutoCloseable {
         cores = new Cores(runtime.loop(), peers, limits, ports.observer());
         relay = new Relay(cores);
         dispatcher = new Dispatcher(cores, ports.logs());
-        runtime.execute(this::tick);
     }
 
     /** Returns the runtime, which the node tells about the leadership of shards and about isolation. */
@@ -103,6 +104,10 @@ public final class MqttNode implements AutoCloseable {
             cores.setView(view);
             dispatcher.viewChanged(before);
             shards.values().forEach(Shard::viewChanged);
+            if (!ticking && !view.shards().isEmpty()) { // A cluster without MQTT pays for no timer.
+                ticking = true;
+                tick();
+            }
         });
     }
 
@@ -110,6 +115,19 @@ public final class MqttNode implements AutoCloseable {
     public void receive(MqttFrame frame) {
         Origin origin = new Origin(frame.getNodeId(), frame.getIncarnation());
         runtime.execute(() -> frame.getMessagesList().forEach(message -> receive(origin, message)));
+    }
+
+    /** Sends one request to a shard, wherever it is led. The future completes on the loop; a failure is a response whose status is not OK. */
+    public CompletableFuture<LinkResponse> ask(int shard, LinkRequest.Builder request) {
+        return runtime.submit(reply -> {
+            if (ticking) {
+                cores.calls().call(view -> view.leader(shard), request.setShard(shard), reply::answered);
+            } else {
+                reply.answered(LinkResponse.newBuilder()
+                        .setWhy("the topic " + STATE_TOPIC + " does not exist yet")
+                        .build());
+            }
+        });
     }
 
     /** Completes with the gauges of the shards that this node has loaded. */

@@ -188,7 +188,7 @@ final class TestCluster {
         }
 
         @Override
-        public void read(
+        public Runnable read(
                 DataPartition partition,
                 int leaderEpoch,
                 long offset,
@@ -197,6 +197,7 @@ final class TestCluster {
                 Consumer<Page> done) {
             data.get(partition.partition())
                     .read(offset, batch -> done.accept(parser.parse(batch, BatchHeader.nextOffset(batch, 0))));
+            return () -> {};
         }
     }
 }

@@ -43,8 +43,9 @@ public interface DataLogs {
      * @param stable whether to stop at the last stable offset and leave out aborted transactions; otherwise it stops at the high watermark
      * @param parser runs off the loop, once; it receives a heap buffer that it may keep
      * @param done receives null if the read has failed
+     * @return makes the read fail unless it has its batches
      */
-    void read(
+    Runnable read(
             DataPartition partition,
             int leaderEpoch,
             long offset,

@@ -26,6 +26,7 @@ final class PageCache {
     private final Map<DataPartition, TreeMap<Long, Page>> pages = new HashMap<>();
     private final Map<Key, Page> byAge = new LinkedHashMap<>();
     private final Map<Key, Set<Consumer<@Nullable Page>>> loads = new HashMap<>();
+    private final Map<Key, Runnable> cancellations = new LinkedHashMap<>();
     private final Map<DataPartition, Long> countedEndOffsets = new HashMap<>();
     private long bytes;
 
@@ -52,7 +53,7 @@ final class PageCache {
         Set<Consumer<@Nullable Page>> waiters = new LinkedHashSet<>(List.of(waiter));
         loads.put(key, waiters);
         List<Route> outward = cores.view().routes().outwardOf(partition.topicId());
-        logs.read(
+        Runnable cancellation = logs.read(
                 partition,
                 leaderEpoch,
                 offset,
@@ -61,12 +62,14 @@ final class PageCache {
                 page -> cores.loop().post(() -> {
                     if (loads.get(key) == waiters) {
                         loads.remove(key);
+                        cancellations.remove(key);
                         if (page != null) {
                             keep(key, page);
                         }
                         waiters.forEach(one -> one.accept(page));
                     }
                 }));
+        cancellations.put(key, cancellation);
     }
 
     void cancel(DataPartition partition, long offset, Consumer<@Nullable Page> waiter) {
@@ -98,6 +101,8 @@ final class PageCache {
         pages.clear();
         byAge.clear();
         loads.clear();
+        cancellations.values().forEach(Runnable::run);
+        cancellations.clear();
         bytes = 0;
     }
 }

@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.mqtt;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
+import io.varve.broker.data.AppendGate;
+import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.data.VisibleBatches;
+import io.varve.pubsub.dispatch.DataLogs;
+import io.varve.pubsub.dispatch.Page;
+import io.varve.pubsub.route.DataPartition;
+import io.varve.record.BatchCheck;
+import io.varve.replication.AckLevel;
+import io.varve.replication.Append;
+import io.varve.replication.AppendResult;
+import io.varve.replication.Delivery;
+import io.varve.replication.Partition;
+import io.varve.replication.PartitionReader;
+import io.varve.replication.ReadIsolation;
+import io.varve.replication.ReadListener;
+import io.varve.replication.ReadRequest;
+import io.varve.replication.RejectReason;
+import io.varve.storage.Chunk;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives the dispatcher the partitions that this node leads. The listeners have already charged each publish to its client's quota and to the produce
+ * budget, so an append does not wait for them again. <i>Thread-safe.</i>
+ */
+public final class PartitionLogs implements DataLogs {
+    /** M11: the most reads whose batches are in memory and not parsed yet. */
+    public static final int UNPARSED_READS_MAX = 8;
+
+    private static final int READ_BYTES = 256 << 10;
+    private static final long APPEND_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final PartitionLookup.Replicas replicas;
+    private final ToIntFunction<UUID> batchLimits;
+    private final AppendGate disk;
+    private final ByteBufAllocator allocator;
+    private final LongSupplier nanoTime;
+    private final Executor parsers;
+    private final Set<Read> permitted = new HashSet<>(); // guarded by itself
+    private final Set<Read> waiting = new LinkedHashSet<>(); // guarded by permitted
+
+    /**
+     * @param batchLimits returns the size of the largest batch that a topic accepts
+     * @param nanoTime the clock of the partitions' loops
+     * @param parsers must accept {@link #UNPARSED_READS_MAX} tasks
+     */
+    public PartitionLogs(
+            PartitionLookup.Replicas replicas,
+            ToIntFunction<UUID> batchLimits,
+            AppendGate disk,
+            ByteBufAllocator allocator,
+            LongSupplier nanoTime,
+            Executor parsers) {
+        this.replicas = replicas;
+        this.batchLimits = batchLimits;
+        this.disk = disk;
+        this.allocator = allocator;
+        this.nanoTime = nanoTime;
+        this.parsers = parsers;
+    }
+
+    private @Nullable Partition find(DataPartition partition) {
+        return replicas.find(partition.topicId(), partition.partition());
+    }
+
+    @Override
+    public @Nullable Positions positions(DataPartition id, int leaderEpoch) {
+        Partition partition = find(id);
+        if (partition == null || !partition.knowsEnd(leaderEpoch)) {
+            return null;
+        }
+        Positions positions = new Positions(
+                partition.logStartOffset(),
+                partition.lastStableOffset(),
+                partition.highWatermark(),
+                partition.logEndOffset());
+        // A replica that has just become a follower may have truncated its log.
+        return partition.knowsEnd(leaderEpoch) ? positions : null;
+    }
+
+    @Override
+    public int maxBatchBytes(UUID topicId) {
+        return batchLimits.applyAsInt(topicId);
+    }
+
+    @Override
+    public void append(DataPartition id, int leaderEpoch, ByteBuffer batch, Appending appending) {
+        Partition partition = find(id);
+        String diskFull = disk.refusal();
+        if (partition == null || diskFull != null) {
+            appending.onFailed(diskFull != null ? diskFull : "this node has no replica of the partition");
+            return;
+        }
+        int size = batch.remaining();
+        // The batch may have crossed the network, and the topic's limit may have fallen. The shard then builds another.
+        BatchCheck check = BatchCheck.checkProduced(batch, batch.position(), size, maxBatchBytes(id.topicId()));
+        if (!check.isValid()) {
+            appending.onFailed(check.detail());
+            return;
+        }
+        partition.append(new Append(
+                Chunk.of(allocator.directBuffer(size, size).writeBytes(batch)),
+                AckLevel.ALL,
+                leaderEpoch,
+                nanoTime.getAsLong() + APPEND_TIMEOUT_NANOS,
+                result -> partition.whenPublished(() -> report(result, appending))));
+    }
+
+    private static void report(AppendResult result, Appending appending) {
+        if (result instanceof AppendResult.Appended appended) {
+            appending.onAppended(appended.baseOffset());
+        } else if (result instanceof AppendResult.Indeterminate unknown) {
+            appending.onFailed(unknown.message());
+        } else if (result instanceof AppendResult.Rejected rejected) {
+            if (rejected.reason() == RejectReason.INVALID_TIMESTAMP) {
+                appending.onRefused(rejected.message());
+            } else {
+                appending.onFailed(rejected.message());
+            }
+        }
+    }
+
+    @Override
+    public Runnable read(
+            DataPartition id,
+            int leaderEpoch,
+            long offset,
+            boolean stable,
+            Parser parser,
+            Consumer<@Nullable Page> done) {
+        Partition partition = find(id);
+        if (partition == null) {
+            done.accept(null);
+            return () -> {};
+        }
+        Read read = new Read(parser, done);
+        ReadIsolation isolation = stable ? ReadIsolation.COMMITTED : ReadIsolation.UNCOMMITTED; // T16
+        read.reader.complete(
+                partition.read(new ReadRequest(offset, 0, leaderEpoch, READ_BYTES, READ_BYTES, isolation), read));
+        return read::fail;
+    }
+
+    /** Takes the first batches that a reader delivers. */
+    private final class Read implements ReadListener {
+        final CompletableFuture<PartitionReader> reader = new CompletableFuture<>();
+
+        private final Parser parser;
+        private final Consumer<@Nullable Page> done;
+        private final AtomicBoolean closed = new AtomicBoolean();
+
+        Read(Parser parser, Consumer<@Nullable Page> done) {
+            this.parser = parser;
+            this.done = done;
+        }
+
+        @Override
+        public int permit(int wantedBytes) {
+            synchronized (permitted) {
+                if (closed.get()) {
+                    return 0;
+                }
+                (permitted.size() < UNPARSED_READS_MAX || permitted.contains(this) ? permitted : waiting).add(this);
+                return permitted.contains(this) ? wantedBytes : 0;
+            }
+        }
+
+        @Override
+        public void onDelivery(Delivery delivery) {
+            if (delivery.sizeBytes() > 0 && close()) {
+                // A heap copy needs no release, even if the node stops before it is parsed.
+                ByteBuf visible = VisibleBatches.of(delivery).batches();
+                ByteBuffer batches = ByteBuffer.wrap(ByteBufUtil.getBytes(visible));
+                visible.release();
+                parsers.execute(() -> parse(batches, delivery.nextOffset()));
+            }
+            delivery.batches().release();
+        }
+
+        private void parse(ByteBuffer batches, long endOffset) {
+            Page page = null;
+            try {
+                page = parser.parse(batches, endOffset);
+            } finally {
+                finish(page);
+            }
+        }
+
+        @Override
+        public void onEnd(RejectReason reason, String message) {
+            fail();
+        }
+
+        void fail() {
+            if (close()) {
+                finish(null);
+            }
+        }
+
+        /** Returns whether the reader was still open. */
+        private boolean close() {
+            if (closed.getAndSet(true)) {
+                return false;
+            }
+            var unused = reader.thenAccept(PartitionReader::close);
+            return true;
+        }
+
+        private void finish(@Nullable Page page) {
+            synchronized (permitted) {
+                waiting.remove(this);
+                if (permitted.remove(this) && !waiting.isEmpty()) {
+                    Read next = waiting.iterator().next();
+                    waiting.remove(next);
+                    permitted.add(next);
+                    var unused = next.reader.thenAccept(PartitionReader::resume);
+                }
+            }
+            done.accept(page);
+        }
+    }
+}
