@@ -104,7 +104,7 @@ public final class LatencyMetrics implements DataTimes {
     }
 
     /** Without the timer's own count, which is of another moment: the difference would look like very slow ones. */
-    private static Latencies counted(Timer timer) {
+    static Latencies counted(Timer timer) {
         var now = timer.takeSnapshot();
         Latencies.Builder told = Latencies.newBuilder();
         for (var bucket : now.histogramCounts()) {

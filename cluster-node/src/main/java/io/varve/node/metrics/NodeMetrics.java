@@ -27,10 +27,12 @@ public final class NodeMetrics implements AutoCloseable {
     private final JvmGcMetrics gc = new JvmGcMetrics();
     private final long startNanos = System.nanoTime();
     private final LatencyMetrics times;
+    private final MqttMetrics mqtt;
 
     public NodeMetrics(int nodeId, String version) {
         registry.config().meterFilter(new ReplacedNames());
         times = new LatencyMetrics(registry);
+        mqtt = new MqttMetrics(registry);
         Gauge.builder("varve.node.info", () -> 1)
                 .description("Always 1. The labels give the node's id and version.")
                 .tags("node", Integer.toString(nodeId), "version", version)
@@ -77,10 +79,15 @@ public final class NodeMetrics implements AutoCloseable {
         return times;
     }
 
+    public MqttMetrics mqtt() {
+        return mqtt;
+    }
+
     /** The few numbers that the console plots. */
     public NodeTraffic traffic() {
-        return NodeTraffic.newBuilder()
-                .setUptimeMs(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos))
+        NodeTraffic.Builder traffic = NodeTraffic.newBuilder();
+        mqtt.traffic().ifPresent(traffic::setMqtt);
+        return traffic.setUptimeMs(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos))
                 .setProducedBytes(sum(CallMetrics.RECEIVED_BYTES))
                 .setConsumedBytes(sum(CallMetrics.SENT_BYTES))
                 .setProduce(times.ofAppends())
