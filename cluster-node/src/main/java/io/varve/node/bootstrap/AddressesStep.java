@@ -65,7 +65,9 @@ final class AddressesStep implements NodeStep {
                 continue;
             }
             HostPort advertised = listener.advertised();
-            warnUnlessResolvable(setting, advertised, "clients");
+            if (listener.protocol().isAdvertised()) {
+                warnUnlessResolvable(setting, advertised, "clients");
+            }
             listeners.add(listener.at(bind, withPort(advertised, bind)));
         }
     }

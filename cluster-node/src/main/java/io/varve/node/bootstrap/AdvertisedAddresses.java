@@ -13,7 +13,9 @@ record AdvertisedAddresses(AddressesStep addresses, PeerListenerStep peers) {
     /** To be registered, once the ports are known. */
     List<Endpoint> endpoints() {
         List<Endpoint> endpoints = new ArrayList<>();
-        addresses.listeners().forEach(listener -> endpoints.add(endpoint(listener.name(), listener.advertised())));
+        addresses.listeners().stream()
+                .filter(listener -> listener.protocol().isAdvertised())
+                .forEach(listener -> endpoints.add(endpoint(listener.name(), listener.advertised())));
         endpoints.add(endpoint(PeerListener.ENDPOINT, peers.advertised()));
         return endpoints;
     }

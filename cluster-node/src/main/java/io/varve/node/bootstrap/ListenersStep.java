@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +40,7 @@ final class ListenersStep implements NodeStep {
     private final AccessStep access;
     private final CallObserver observer;
     private final ConnectionLimit limit;
+    private final List<ConnectionLimit> listenerLimits = new CopyOnWriteArrayList<>();
     private final Map<ListenerConfig, ClientListener> listeners = new LinkedHashMap<>();
 
     ListenersStep(
@@ -72,7 +74,7 @@ final class ListenersStep implements NodeStep {
             String setting = "listeners." + listener.name();
             try {
                 ListenerSocket socket = new ListenerSocket(
-                        Addresses.resolve(setting, listener.bind()), certificate.of(listener), limit);
+                        Addresses.resolve(setting, listener.bind()), certificate.of(listener), limitOf(listener));
                 listeners.put(
                         listener,
                         switch (listener.protocol()) {
@@ -90,6 +92,7 @@ final class ListenersStep implements NodeStep {
                                         config.memory().maxBatchBytes(),
                                         services.broker(),
                                         observer);
+                            case MQTT, MQTT_WS -> throw new IOException("this build has no MQTT listener");
                         });
             } catch (IOException e) {
                 StartFailure failure = Addresses.failure(setting, listener.bind(), e);
@@ -103,6 +106,16 @@ final class ListenersStep implements NodeStep {
         }
         tellTheOwner();
         warnOfOpenPorts();
+    }
+
+    private ConnectionLimit limitOf(ListenerConfig listener) {
+        Integer perAddress = listener.admission().connectionsPerAddress();
+        if (perAddress == null) {
+            return limit;
+        }
+        ConnectionLimit own = new ConnectionLimit(perAddress);
+        listenerLimits.add(own);
+        return own;
     }
 
     private void warnOfOpenPorts() {
@@ -129,7 +142,8 @@ final class ListenersStep implements NodeStep {
 
     /** Since the start, for being one too many of their address. */
     long refusedConnections() {
-        return limit.refused();
+        return limit.refused()
+                + listenerLimits.stream().mapToLong(ConnectionLimit::refused).sum();
     }
 
     /** How to come in on this machine, whatever the rules say. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
+import io.varve.broker.mqtt.MqttSettings;
 import io.varve.group.GroupSettings;
 import io.varve.transaction.machine.TransactionSettings;
 import java.util.Map;
@@ -15,6 +16,7 @@ import java.util.Map;
  * @param autoCreateTopics whether a Metadata request of a Kafka client creates the missing topics that it names
  * @param groups what groups of consumers are allowed, and how long they are kept
  * @param transactions the limits of the transaction coordinator
+ * @param mqtt the limits of MQTT connections and sessions
  */
 public record ClusterConfig(
         String clusterId,
@@ -23,7 +25,8 @@ public record ClusterConfig(
         Map<String, String> topicDefaults,
         boolean autoCreateTopics,
         GroupSettings groups,
-        TransactionSettings transactions) {
+        TransactionSettings transactions,
+        MqttSettings mqtt) {
 
     public ClusterConfig {
         topicDefaults = Map.copyOf(topicDefaults);

@@ -126,7 +126,7 @@ public final class ConfigReader {
                         values.take(SettingKeys.COMPACTION_RATE),
                         values.take(SettingKeys.COMPACTION_KEY_MAP)));
         return new NodeConfig(
-                identity, storage, network, threads, memory, disk, timers, cluster(values, quorum.quorum()));
+                identity, storage, network, threads, memory, disk, timers, cluster(values, quorum.quorum(), memory));
     }
 
     private SecurityConfig security(SettingValues values, StorageConfig storage) {
@@ -181,7 +181,7 @@ public final class ConfigReader {
         }
     }
 
-    private ClusterConfig cluster(SettingValues values, QuorumConfig quorum) {
+    private ClusterConfig cluster(SettingValues values, QuorumConfig quorum, MemoryConfig memory) {
         var membership =
                 new MembershipConfig(millis(values, SettingKeys.HEARTBEAT), millis(values, SettingKeys.SESSION));
         if (membership.heartbeatInterval().multipliedBy(2).compareTo(membership.sessionTimeout()) > 0) {
@@ -214,7 +214,8 @@ public final class ConfigReader {
                 defaults,
                 values.take(SettingKeys.AUTO_CREATE_TOPICS),
                 groups(values),
-                transactions(values));
+                transactions(values),
+                MqttKeys.take(values, memory.maxBatchBytes()));
     }
 
     private static TransactionSettings transactions(SettingValues values) {
@@ -267,6 +268,8 @@ public final class ConfigReader {
         Set<String> names = new TreeSet<>(ListenerSettings.NAMES);
         SettingKeys.ALL.forEach(key -> names.add(key.name()));
         topicDefaults.names().forEach(name -> names.add(TOPIC_DEFAULT + name));
+        MqttKeys.ALL.forEach(key -> names.add(key.name()));
+        names.add(MqttKeys.ORIGINS);
         names.add(DIRECTORIES);
         names.add("listeners");
         names.add(QuorumSettings.VOTERS);

@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * @param advertised what clients are told; port 0 stands for the port bound
  * @param optional whether the node does without it when the port is taken
  * @param tls whether it wants TLS, and nothing else
- * @param mustLogIn whether callers have to say who they are
  * @param tlsDirectory of a certificate of its own; null for the node's
  */
 public record ListenerConfig(
@@ -25,29 +24,48 @@ public record ListenerConfig(
         HostPort advertised,
         boolean optional,
         boolean tls,
-        boolean mustLogIn,
+        Admission admission,
         @Nullable Path tlsDirectory) {
 
     /** What clients speak there. */
     public enum Protocol {
         GRPC,
-        KAFKA;
+        KAFKA,
+        MQTT,
+        MQTT_WS;
 
         public String word() {
-            return name().toLowerCase(Locale.ROOT);
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+
+        /** Whether clients are sent from node to node by address. An MQTT client is served by any node that it reaches. */
+        public boolean isAdvertised() {
+            return this == GRPC || this == KAFKA;
         }
     }
 
+    /**
+     * Which clients a listener admits.
+     *
+     * @param mustLogIn whether clients must authenticate
+     * @param connectionsPerAddress the listener's own limit, 0 for none; null if it shares the node's limit
+     */
+    public record Admission(boolean mustLogIn, @Nullable Integer connectionsPerAddress) {}
+
     public ListenerConfig(String name, HostPort bind, HostPort advertised) {
-        this(name, Protocol.GRPC, bind, advertised, false, false, false, null);
+        this(name, Protocol.GRPC, bind, advertised, false, false, new Admission(false, null), null);
     }
 
     /** The same with other addresses. */
     public ListenerConfig at(HostPort otherBind, HostPort otherAdvertised) {
-        return new ListenerConfig(name, protocol, otherBind, otherAdvertised, optional, tls, mustLogIn, tlsDirectory);
+        return new ListenerConfig(name, protocol, otherBind, otherAdvertised, optional, tls, admission, tlsDirectory);
+    }
+
+    public boolean mustLogIn() {
+        return admission.mustLogIn();
     }
 
     public ListenerPolicy policy() {
-        return new ListenerPolicy(name, tls, mustLogIn);
+        return new ListenerPolicy(name, tls, mustLogIn());
     }
 }

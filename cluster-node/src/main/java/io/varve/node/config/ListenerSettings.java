@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
+import io.varve.node.config.ListenerConfig.Admission;
 import io.varve.node.config.ListenerConfig.Protocol;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads {@code listeners}: in YAML a list of {@code {name, protocol, bind, advertised, optional, tls, auth, tls.directory}}; as one text (environment)
+ * Reads {@code listeners}: in YAML a list of elements with the fields in {@link #NAMES}; as one text (environment)
  * {@code NAME=BIND}, {@code NAME=BIND@ADVERTISED} or the same with {@code NAME:PROTOCOL}, each with {@code ?tls=on&auth=required} behind it
  * or a part of that, separated by commas.
  */
@@ -29,7 +30,8 @@ final class ListenerSettings {
             "listeners[].optional",
             "listeners[].tls",
             "listeners[].tls.directory",
-            "listeners[].auth");
+            "listeners[].auth",
+            "listeners[].connections.per.address");
     private static final String KEY = "listeners";
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9-]{0,31}");
     private static final HostPort DEFAULT_BIND = new HostPort("127.0.0.1", 7171);
@@ -64,7 +66,7 @@ final class ListenerSettings {
         }
         if (listeners.isEmpty()) {
             listeners.add(new ListenerConfig(
-                    "public", Protocol.GRPC, DEFAULT_BIND, DEFAULT_BIND, false, isSecure, isSecure, null));
+                    "public", Protocol.GRPC, DEFAULT_BIND, DEFAULT_BIND, false, isSecure, admission(null, null), null));
         }
         if (listeners.stream().noneMatch(l -> l.protocol() == Protocol.GRPC)) {
             values.problem(KEY
@@ -74,7 +76,10 @@ final class ListenerSettings {
             String spoken = (l.protocol() == Protocol.GRPC ? "" : l.protocol().word() + ", ")
                     + (l.tls() ? "TLS, " : "")
                     + (l.mustLogIn() ? "with login, " : "");
-            values.show(KEY + "." + l.name(), spoken + "bind " + l.bind() + ", advertised " + l.advertised(), KEY);
+            Integer limit = l.admission().connectionsPerAddress();
+            String details = (l.protocol().isAdvertised() ? ", advertised " + l.advertised() : "")
+                    + (limit == null ? "" : ", connections.per.address " + limit);
+            values.show(KEY + "." + l.name(), spoken + "bind " + l.bind() + details, KEY);
         }
         return listeners;
     }
@@ -88,12 +93,13 @@ final class ListenerSettings {
         RawSetting tls = values.takeRaw(prefix + ".tls");
         RawSetting auth = values.takeRaw(prefix + ".auth");
         RawSetting directory = values.takeRaw(prefix + ".tls.directory");
+        RawSetting limit = values.takeRaw(prefix + ".connections.per.address");
         RawSetting text = values.takeRaw(prefix);
         if (text != null) {
             addText(text);
             return true;
         }
-        if (Stream.of(name, bind, advertised, protocol, optional, tls, auth, directory)
+        if (Stream.of(name, bind, advertised, protocol, optional, tls, auth, directory, limit)
                 .allMatch(Objects::isNull)) {
             return false;
         }
@@ -104,7 +110,13 @@ final class ListenerSettings {
         String listenerName = name == null ? "public" : name.text();
         add(
                 Objects.requireNonNullElse(name, bind),
-                new Named(listenerName, protocol(protocol), isOn(optional), hasTls(tls), mustLogIn(auth), directory),
+                new Named(
+                        listenerName,
+                        protocol(protocol),
+                        isOn(optional),
+                        hasTls(tls),
+                        admission(auth, limit),
+                        directory),
                 bind,
                 advertised);
         return true;
@@ -115,6 +127,7 @@ final class ListenerSettings {
         RawSetting tls = null;
         RawSetting auth = null;
         RawSetting directory = null;
+        RawSetting limit = null;
         for (String option : question < 0
                 ? new String[0]
                 : whole.text().substring(question + 1).split("&", -1)) {
@@ -124,11 +137,13 @@ final class ListenerSettings {
                 directory = new RawSetting(whole.name(), option.substring("tls.directory=".length()), whole.origin());
             } else if (option.startsWith("auth=")) {
                 auth = new RawSetting(whole.name(), option.substring("auth=".length()), whole.origin());
+            } else if (option.startsWith("connections.per.address=")) {
+                limit = new RawSetting(whole.name(), option.substring(option.indexOf('=') + 1), whole.origin());
             } else {
                 values.problem(
                         whole,
-                        "accepts only the options tls, auth and tls.directory, as in ?tls=on&auth=required, but has ?"
-                                + option);
+                        "accepts only the options tls, auth, tls.directory and connections.per.address,"
+                                + " as in ?tls=on&auth=required, but has ?" + option);
             }
         }
         RawSetting setting = question < 0
@@ -149,7 +164,7 @@ final class ListenerSettings {
                 at < 0 ? null : new RawSetting(setting.name(), setting.text().substring(at + 1), setting.origin());
         add(
                 setting,
-                new Named(name, protocol(protocol), false, hasTls(tls), mustLogIn(auth), directory),
+                new Named(name, protocol(protocol), false, hasTls(tls), admission(auth, limit), directory),
                 new RawSetting(setting.name(), bind, setting.origin()),
                 advertised);
     }
@@ -159,11 +174,16 @@ final class ListenerSettings {
             Protocol protocol,
             boolean optional,
             boolean tls,
-            boolean mustLogIn,
+            Admission admission,
             @Nullable RawSetting directory) {}
 
     private boolean hasTls(@Nullable RawSetting setting) {
         return setting == null ? isSecure : isOn(setting);
+    }
+
+    private Admission admission(@Nullable RawSetting auth, @Nullable RawSetting limit) {
+        return new Admission(
+                mustLogIn(auth), limit == null ? null : values.parse(SettingKeys.CONNECTIONS_PER_ADDRESS, limit));
     }
 
     private boolean mustLogIn(@Nullable RawSetting setting) {
@@ -182,11 +202,11 @@ final class ListenerSettings {
             return Protocol.GRPC;
         }
         for (Protocol protocol : Protocol.values()) {
-            if (protocol.word().equalsIgnoreCase(setting.text().strip())) {
+            if (protocol.word().equalsIgnoreCase(setting.text().strip().replace('_', '-'))) {
                 return protocol;
             }
         }
-        values.problem(setting, "must be grpc or kafka, but is '" + setting.text() + "'");
+        values.problem(setting, "must be grpc, kafka, mqtt or mqtt-ws, but is '" + setting.text() + "'");
         return Protocol.GRPC;
     }
 
@@ -211,7 +231,7 @@ final class ListenerSettings {
         }
         HostPort bound = address(bind, DEFAULT_BIND);
         HostPort told = advertised == null ? bound : address(advertised, bound);
-        if (told.isWildcard()) {
+        if (told.isWildcard() && named.protocol().isAdvertised()) {
             values.problem(
                     advertised == null ? bind : advertised,
                     "(%s) is not an address that clients can connect to; set advertised to one that they can reach"
@@ -224,7 +244,7 @@ final class ListenerSettings {
                 told,
                 named.optional(),
                 named.tls(),
-                named.mustLogIn(),
+                named.admission(),
                 named.directory() == null ? null : paths.apply(named.directory())));
     }
 

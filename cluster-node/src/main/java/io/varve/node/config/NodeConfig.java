@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
+import io.varve.broker.mqtt.MqttSettings;
 import io.varve.group.GroupSettings;
 
 /** The whole configuration; each component is handed its part only. <i>Immutable.</i> */
@@ -17,6 +18,10 @@ public record NodeConfig(
     /** Which nodes keep the cluster's metadata. */
     public QuorumConfig quorum() {
         return cluster.quorum();
+    }
+
+    public MqttSettings mqtt() {
+        return cluster.mqtt();
     }
 
     public GroupSettings groups() {

@@ -73,6 +73,19 @@ record SettingKey<T>(
                 description);
     }
 
+    /** A duration that is written and returned in milliseconds, like all others, for a protocol that counts seconds. */
+    static SettingKey<Long> seconds(String name, long fallbackSeconds, long maxSeconds, String description) {
+        Function<String, Long> parser = text -> {
+            long millis = quantity(text, Quantities::millis, 0, maxSeconds * 1000);
+            if (millis % 1000 != 0) {
+                throw new IllegalArgumentException("must be whole seconds, as in 60s, but is " + millis + " ms");
+            }
+            return millis;
+        };
+        return new SettingKey<>(
+                name, parser, fallbackSeconds * 1000, false, "ms", "0 to " + maxSeconds * 1000, description);
+    }
+
     static SettingKey<Long> bytes(String name, long fallback, long min, long max, String description) {
         return new SettingKey<>(
                 name,

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The scalar settings. Lists are read by {@link ListenerSettings} and {@link ConfigReader}. */
+/** The scalar settings, except {@link MqttKeys}. Lists are read by {@link ListenerSettings} and {@link ConfigReader}. */
 final class SettingKeys {
 
     private static final long MIB = 1L << 20;
@@ -152,7 +152,7 @@ final class SettingKeys {
                     "connections",
                     "The maximum number of connections from one IP address to all client listeners together; 0"
                             + " means no limit. The node closes further connections. Raise it when many clients share an"
-                            + " address, such as behind NAT or a proxy.")
+                            + " address, such as behind NAT or a proxy, or give their listener a limit of its own.")
             .withDefaultNote("0, or 1000 with security: on");
 
     static final SettingKey<Integer> IO_THREADS = whole(

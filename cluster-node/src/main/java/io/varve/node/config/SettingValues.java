@@ -32,22 +32,24 @@ final class SettingValues {
     /** The value, or the key's fallback when it is absent or wrong; the latter two are noted where they are problems. */
     <T> T take(SettingKey<T> key) {
         RawSetting setting = takeRaw(key.name());
-        T value = key.fallback();
-        if (setting == null) {
-            if (key.required()) {
-                problem("%s is missing; it must be set".formatted(key.name()));
-            }
-        } else {
-            try {
-                value = key.parser().apply(setting.text());
-            } catch (IllegalArgumentException e) {
-                problem(setting, "%s (in %s)".formatted(e.getMessage(), setting.origin()));
-            }
+        if (setting == null && key.required()) {
+            problem("%s is missing; it must be set".formatted(key.name()));
         }
+        T value = setting == null ? key.fallback() : parse(key, setting);
         String origin = setting == null ? "" : setting.origin();
         String fallback = key.required() ? "" : NodeSetting.text(key.fallback());
         effective.put(key.name(), new NodeSetting(key.name(), NodeSetting.text(value), fallback, key.unit(), origin));
         return value;
+    }
+
+    /** Returns the setting's value, or notes a problem and returns the key's fallback. */
+    <T> T parse(SettingKey<T> key, RawSetting setting) {
+        try {
+            return key.parser().apply(setting.text());
+        } catch (IllegalArgumentException e) {
+            problem(setting, "%s (in %s)".formatted(e.getMessage(), setting.origin()));
+            return key.fallback();
+        }
     }
 
     @Nullable

@@ -3,6 +3,7 @@ package io.varve.node.config;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Describes the node settings for {@code varve node settings}, {@code varve config explain} and the manual's reference. */
 public final class SettingsHelp {
@@ -25,9 +26,9 @@ public final class SettingsHelp {
             "listeners",
             "[{name: public, bind: \"127.0.0.1:7171\"}]",
             "",
-            "a list of {name, protocol, bind, advertised, tls, tls.directory, auth, optional}",
+            "a list of {name, protocol, bind, advertised, tls, tls.directory, auth, connections.per.address, optional}",
             "The addresses on which the node accepts clients. At least one listener must use gRPC, which"
-                    + " the varve command needs. Set it to accept clients from other machines, or Kafka clients.",
+                    + " the varve command needs. Set it to accept clients from other machines, or Kafka or MQTT clients.",
             "");
     private static final Entry VOTERS = new Entry(
             QuorumSettings.VOTERS,
@@ -47,6 +48,14 @@ public final class SettingsHelp {
                     + " in topic.default.retention.ms: 7d. Existing topics are not affected. Use the same values on"
                     + " every node.",
             "the topic config's own default");
+    private static final Entry MQTT_ORIGINS = new Entry(
+            MqttKeys.ORIGINS,
+            "",
+            "",
+            "a list of SCHEME://HOST[:PORT], or *",
+            "The origins of the web pages that may connect to an mqtt-ws listener. Pages on loopback and clients"
+                    + " that send no origin are always admitted. Use * only if the listener requires authentication.",
+            "");
 
     static final List<Section> SECTIONS = List.of(
             new Section(
@@ -112,6 +121,10 @@ public final class SettingsHelp {
             new Section("Transactions", List.of(of(SettingKeys.TRANSACTION_MAX_TIMEOUT))),
             new Section("Queues", List.of(of(SettingKeys.QUEUE_PENDING))),
             new Section(
+                    "MQTT",
+                    Stream.concat(MqttKeys.ALL.stream().map(SettingsHelp::of), Stream.of(MQTT_ORIGINS))
+                            .toList()),
+            new Section(
                     "Memory",
                     List.of(of(SettingKeys.CHUNK_BUDGET), of(SettingKeys.READ_BUDGET), of(SettingKeys.TAIL_CACHE))),
             new Section(
@@ -139,8 +152,8 @@ public final class SettingsHelp {
                             "listeners[].protocol",
                             "grpc",
                             "",
-                            "grpc, kafka",
-                            "The protocol that clients use on this listener.",
+                            "grpc, kafka, mqtt, mqtt-ws",
+                            "The protocol that clients use on this listener. With mqtt-ws, it is MQTT over WebSocket at the path /mqtt.",
                             ""),
                     new Entry(
                             "listeners[].bind",
@@ -155,7 +168,7 @@ public final class SettingsHelp {
                             "HOST:PORT",
                             "port 0 to 65535",
                             "The address that clients are told to connect to, as in Kafka's advertised.listeners. Set it"
-                                    + " when bind is a wildcard such as 0.0.0.0, or behind NAT.",
+                                    + " when bind is a wildcard such as 0.0.0.0, or behind NAT. MQTT listeners do not use it.",
                             "the value of bind"),
                     new Entry(
                             "listeners[].tls",
@@ -179,6 +192,14 @@ public final class SettingsHelp {
                             "none, required",
                             "Whether clients must authenticate.",
                             "none, or required with security: on"),
+                    new Entry(
+                            "listeners[].connections.per.address",
+                            "",
+                            "connections",
+                            SettingKeys.CONNECTIONS_PER_ADDRESS.range(),
+                            "The maximum number of connections from one IP address to this listener; 0 means no limit. They then do"
+                                    + " not count towards the node's limit. Set it for devices behind NAT or a load balancer.",
+                            "the node's connections.per.address"),
                     new Entry(
                             "listeners[].optional",
                             "false",

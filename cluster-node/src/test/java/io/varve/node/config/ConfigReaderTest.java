@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ConfigReaderTest {
 
-    private static final String MINIMAL = "node.id: 1\nstorage.directories: [/var/lib/varve]\n";
+    static final String MINIMAL = "node.id: 1\nstorage.directories: [/var/lib/varve]\n";
 
     @Test
     void shouldNeedOnlyAnIdAndADirectory() throws ConfigException {
@@ -100,11 +100,18 @@ class ConfigReaderTest {
 
         assertThat(yaml.network().listeners())
                 .contains(new ListenerConfig(
-                        "kafka", ListenerConfig.Protocol.KAFKA, kafka, kafka, true, false, false, null));
+                        "kafka",
+                        ListenerConfig.Protocol.KAFKA,
+                        kafka,
+                        kafka,
+                        true,
+                        false,
+                        new ListenerConfig.Admission(false, null),
+                        null));
         assertThat(problems(MINIMAL + "listeners: [{protocol: amqp, bind: \"127.0.0.1:1\"}]\n"))
                 .singleElement()
                 .asString()
-                .contains("must be grpc or kafka, but is 'amqp'");
+                .contains("must be grpc, kafka, mqtt or mqtt-ws, but is 'amqp'");
         assertThat(problems(MINIMAL + "listeners: [{protocol: kafka, bind: \"127.0.0.1:1\"}]\n"))
                 .singleElement()
                 .asString()
@@ -353,17 +360,17 @@ class ConfigReaderTest {
                 .orElseThrow();
     }
 
-    private static NodeConfig read(String yaml) throws ConfigException {
+    static NodeConfig read(String yaml) throws ConfigException {
         return new ConfigReader(Map.of(), new FakeTopicDefaults())
                 .read("node.yaml", yaml)
                 .config();
     }
 
-    private static List<String> problems(String yaml) {
+    static List<String> problems(String yaml) {
         return catchThrowableOfType(ConfigException.class, () -> read(yaml)).problems();
     }
 
-    private static final class FakeTopicDefaults implements ConfigReader.TopicDefaults {
+    static final class FakeTopicDefaults implements ConfigReader.TopicDefaults {
 
         @Override
         public Set<String> names() {

@@ -73,10 +73,11 @@ class NodeSettingsReferenceTest {
             listeners:
               - {name: public, bind: "0.0.0.0:7171", advertised: "node-1.example.com:7171"}
               - {name: kafka, protocol: kafka, bind: "0.0.0.0:9092", advertised: "node-1.example.com:9092"}
+              - {name: mqtt, protocol: mqtt, bind: "0.0.0.0:1883"}
             ```
 
             In `VARVE_NODE_LISTENERS`, write each listener as `NAME[:PROTOCOL]=BIND[@ADVERTISED][?OPTIONS]`, with commas between
-            listeners. The options are `tls`, `auth` and `tls.directory`, as in `?tls=on&auth=required`.
+            listeners. The options are `tls`, `auth`, `tls.directory` and `connections.per.address`, as in `?tls=on&auth=required`.
 
             """;
 

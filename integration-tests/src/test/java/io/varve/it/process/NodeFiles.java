@@ -6,6 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Where a node under test keeps its things, and the ports that it keeps through restarts. <i>Immutable.</i>
@@ -42,11 +44,45 @@ public record NodeFiles(
 
     /** The same with a way in for Kafka's clients at this port. */
     public NodeFiles withKafka(int port) {
-        String kafka = quoted(LOOPBACK + ":" + port);
-        return with(
+        return withListener("kafka", port);
+    }
+
+    /** Adds listeners for MQTT over TCP and over WebSocket, on free ports. */
+    public NodeFiles withMqtt() {
+        int port = Ports.run(2);
+        return withListener("mqtt", port).withListener("mqtt-ws", port + 1);
+    }
+
+    public int mqttPort() {
+        return portOf("mqtt");
+    }
+
+    public int mqttWebSocketPort() {
+        return portOf("mqtt-ws");
+    }
+
+    private NodeFiles withListener(String protocol, int port) {
+        String others = listeners().substring(0, listeners().lastIndexOf(']'));
+        return with("listeners", others + ", " + upToPort(protocol) + port + "\"}]");
+    }
+
+    private int portOf(String protocol) {
+        Matcher port =
+                Pattern.compile(Pattern.quote(upToPort(protocol)) + "(\\d+)").matcher(listeners());
+        if (!port.find()) {
+            throw new IllegalStateException("there is no " + protocol + " listener in " + listeners());
+        }
+        return Integer.parseInt(port.group(1));
+    }
+
+    private static String upToPort(String protocol) {
+        return "{name: %s, protocol: %s, bind: \"%s:".formatted(protocol, protocol, LOOPBACK);
+    }
+
+    private String listeners() {
+        return settings.getOrDefault(
                 "listeners",
-                "[{name: public, bind: %s, advertised: %s}, {name: kafka, protocol: kafka, bind: %s, advertised: %s}]"
-                        .formatted(quoted(bootstrap()), quoted(bootstrap()), kafka, kafka));
+                "[{name: public, bind: %s, advertised: %s}]".formatted(quoted(bootstrap()), quoted(bootstrap())));
     }
 
     /** The same with its data elsewhere. */
@@ -66,9 +102,7 @@ public record NodeFiles(
         lines.put("peer.bind", quoted(LOOPBACK + ":0"));
         lines.put("raft.bind", quoted(LOOPBACK + ":" + raftPort));
         lines.put("http.bind", quoted(LOOPBACK + ":" + httpPort));
-        lines.put(
-                "listeners",
-                "[{name: public, bind: %s, advertised: %s}]".formatted(quoted(bootstrap()), quoted(bootstrap())));
+        lines.put("listeners", listeners());
         lines.putAll(settings);
         StringBuilder yaml = new StringBuilder();
         lines.forEach(
