@@ -19,6 +19,12 @@ public final class AclWords {
     /** Every principal, name or address. */
     public static final String ANY = "*";
 
+    /** The level of an MQTT topic filter that stands for the user name, or for the CN of a certificate. */
+    public static final String MQTT_USER = "%u";
+
+    /** The level of an MQTT topic filter that stands for the client id. */
+    public static final String MQTT_CLIENT = "%c";
+
     private AclWords() {}
 
     /** Different ACLs have different words. */
@@ -53,7 +59,7 @@ public final class AclWords {
     }
 
     public static String of(Resource resource) {
-        return word(resource.name(), "RESOURCE_");
+        return resource == Resource.RESOURCE_MQTT_TOPIC ? "mqtt" : word(resource.name(), "RESOURCE_");
     }
 
     public static String resource(Resource resource, String name, boolean isPrefix) {

@@ -3,15 +3,18 @@ package io.varve.metadata;
 
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody;
+import io.varve.metadata.command.CommandBody.AddMqttRoute;
 import io.varve.metadata.command.CommandBody.AllocateProducerIds;
 import io.varve.metadata.command.CommandBody.AlterConfigs;
 import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
+import io.varve.metadata.command.CommandBody.CreateDefaultMqttRoute;
 import io.varve.metadata.command.CommandBody.CreatePartitions;
 import io.varve.metadata.command.CommandBody.DeleteTopics;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.Placement;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
+import io.varve.metadata.command.CommandBody.RemoveMqttRoute;
 import io.varve.metadata.command.CommandBody.ResignLeadership;
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
 import io.varve.metadata.command.CommandBody.UnregisterBroker;
@@ -23,7 +26,9 @@ import io.varve.metadata.image.CommandResult.PartitionResult;
 import io.varve.metadata.image.CommandResult.ProducerIds;
 import io.varve.metadata.image.CommandResult.TopicResult;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.RequestId;
+import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.v1.Outcome;
 import java.util.List;
 import java.util.Optional;
@@ -119,6 +124,29 @@ public final class Controller {
         return execute(once(change)).thenApply(r -> null);
     }
 
+    /** Inserts a route before the first one that covers it, or else at the end. */
+    public CompletableFuture<Void> addMqttRoute(MqttRoute route) {
+        return changeRoutes(new AddMqttRoute(route));
+    }
+
+    public CompletableFuture<Void> removeMqttRoute(String filter) {
+        return changeRoutes(new RemoveMqttRoute(filter));
+    }
+
+    /** Creates the topic and the route {@code #} atomically. Once it has succeeded in a cluster, it changes nothing. */
+    public CompletableFuture<Void> createDefaultMqttRoute(NewTopicSpec topic, boolean validateOnly) {
+        var body = new CreateDefaultMqttRoute(
+                TopicRequests.create(List.of(topic), ids, seed()).topics().get(0));
+        return validateOnly
+                ? CompletableFuture.completedFuture(TopicRequests.dryRun(image.get(), body))
+                        .thenAccept(Controller::unlessRefused)
+                : changeRoutes(body);
+    }
+
+    private CompletableFuture<Void> changeRoutes(CommandBody.OfMqtt change) {
+        return execute(once(change)).thenApply(r -> null);
+    }
+
     private CompletableFuture<TopicResult> onTopic(String name, Function<UUID, CommandBody> body, boolean dry) {
         var now = image.get();
         var topic = now.topic(name);
@@ -211,6 +239,14 @@ public final class Controller {
 
     /** Completes with what the machine did, fails with what it refused. */
     private CompletableFuture<CommandResult> execute(MetadataCommand command) {
+        // During an upgrade, the active controller may be of a release that cannot decode the command to refuse it.
+        if (FeatureLevels.needsMqtt(command.body())) {
+            var refusal = FeatureLevels.mqttRefusal(image.get());
+            if (refusal.isPresent()) {
+                return CompletableFuture.failedFuture(
+                        new MetadataRejection(refusal.get(), Outcome.OUTCOME_NOT_APPLIED));
+            }
+        }
         return commands.apply(command).thenApply(ApplyReply::result).thenApply(Controller::unlessRefused);
     }
 

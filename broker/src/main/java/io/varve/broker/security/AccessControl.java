@@ -119,6 +119,28 @@ public final class AccessControl {
         return mode(now) != AccessMode.ENFORCE || isAllowed(now, who, operation, resource, name);
     }
 
+    /** As {@link #passes}, for an MQTT topic name or filter. */
+    boolean passesMqtt(Caller by, Operation operation, String nameOrFilter, String clientId) {
+        AclIndex now = rules();
+        AccessMode mode = mode(now);
+        if (mode == AccessMode.OFF) {
+            return true;
+        }
+        AclIndex.Decision decision = now.decideMqtt(by.who(), operation, nameOrFilter, clientId);
+        if (!decision.isAllowed()) {
+            var request = new AccessRequest(operation, Resource.RESOURCE_MQTT_TOPIC, AclText.shortened(nameOrFilter));
+            refusals.note(by, request, decision.rule(), mode);
+        }
+        return decision.isAllowed() || mode == AccessMode.OBSERVE;
+    }
+
+    /** As {@link #sees}, for an MQTT topic name or filter. */
+    boolean seesMqtt(ClientPrincipal who, Operation operation, String nameOrFilter, String clientId) {
+        AclIndex now = rules();
+        return mode(now) != AccessMode.ENFORCE
+                || now.decideMqtt(who, operation, nameOrFilter, clientId).isAllowed();
+    }
+
     /** What a request would come to if ACLs were enforced. */
     public AclIndex.Decision decide(ClientPrincipal who, Operation operation, Resource resource, String name) {
         return decide(rules(), who, operation, resource, name);

@@ -80,6 +80,11 @@ public final class Authentication {
         return new Caller(control, credential, origin);
     }
 
+    /** Fails with SASL_AUTHENTICATION_FAILED for a wrong name or password, and with THROTTLING_QUOTA_EXCEEDED if the node was too busy to check. */
+    public CompletableFuture<Caller> byPassword(String name, String password, Origin origin) {
+        return byPassword(name, password, origin, WRONG_PASSWORD);
+    }
+
     /** SASL PLAIN (RFC 4616): the authorization id, the user name and the password, separated by NUL. */
     public CompletableFuture<Caller> byPlainMessage(byte[] message, Origin origin) {
         String[] parts = new String(message, StandardCharsets.UTF_8).split("\0", -1);

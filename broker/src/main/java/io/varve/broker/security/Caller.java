@@ -186,6 +186,22 @@ public final class Caller {
         return control == null || control.sees(who, operation, resource, name);
     }
 
+    /**
+     * Whether the client may publish to an MQTT topic name (WRITE), or subscribe to a filter or receive a name (READ). Denials are audited. An allowed
+     * filter may match denied names, so check each delivery too.
+     *
+     * @param nameOrFilter valid; a subscription's {@code $share/GROUP/} prefix is ignored
+     */
+    public boolean mayUseMqtt(Operation operation, String nameOrFilter, String mqttClientId) {
+        wasChecked = true;
+        return control == null || control.passesMqtt(this, operation, nameOrFilter, mqttClientId);
+    }
+
+    /** As {@link #mayUseMqtt}, for filtering deliveries and lists: nothing is audited. */
+    public boolean seesMqtt(Operation operation, String nameOrFilter, String mqttClientId) {
+        return control == null || control.seesMqtt(who, operation, nameOrFilter, mqttClientId);
+    }
+
     public boolean seesTopic(String name) {
         return sees(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name);
     }
@@ -223,7 +239,7 @@ public final class Caller {
 
     private static ErrorReason reason(Resource resource) {
         return switch (resource) {
-            case RESOURCE_TOPIC -> ErrorReason.ERROR_REASON_TOPIC_AUTHORIZATION_FAILED;
+            case RESOURCE_TOPIC, RESOURCE_MQTT_TOPIC -> ErrorReason.ERROR_REASON_TOPIC_AUTHORIZATION_FAILED;
             case RESOURCE_GROUP -> ErrorReason.ERROR_REASON_GROUP_AUTHORIZATION_FAILED;
             case RESOURCE_TRANSACTIONAL_ID -> ErrorReason.ERROR_REASON_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
             case RESOURCE_CLUSTER, RESOURCE_UNSPECIFIED, UNRECOGNIZED ->

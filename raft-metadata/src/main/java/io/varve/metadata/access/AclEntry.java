@@ -35,6 +35,10 @@ public record AclEntry(
             .thenComparing(AclEntry::allows)
             .thenComparing(AclEntry::host);
 
+    public boolean isForMqtt() {
+        return resource == Resource.RESOURCE_MQTT_TOPIC;
+    }
+
     @Override
     public int compareTo(AclEntry other) {
         return ORDER.compare(this, other);

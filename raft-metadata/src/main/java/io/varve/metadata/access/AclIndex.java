@@ -2,6 +2,7 @@
 package io.varve.metadata.access;
 
 import io.varve.metadata.topic.TopicNames;
+import io.varve.proto.MqttFilters;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ public final class AclIndex {
     private final SecurityImage image;
     private final Map<Place, List<AclEntry>> byPlace = new HashMap<>();
     private final Map<Resource, TreeSet<Integer>> prefixLengths = new HashMap<>();
+    private final Map<String, List<AclEntry>> mqttByPrincipal = new HashMap<>();
 
     /** Where rules stand that are for the same names. */
     private record Place(Resource resource, String name, boolean isPrefix) {}
@@ -29,6 +31,12 @@ public final class AclIndex {
     public AclIndex(SecurityImage image) {
         this.image = image;
         for (var rule : image.rules()) {
+            if (rule.isForMqtt()) {
+                mqttByPrincipal
+                        .computeIfAbsent(rule.principal(), p -> new ArrayList<>())
+                        .add(rule);
+                continue;
+            }
             byPlace.computeIfAbsent(new Place(rule.resource(), rule.name(), rule.isPrefix()), p -> new ArrayList<>())
                     .add(rule);
             if (rule.isPrefix()) {
@@ -53,6 +61,26 @@ public final class AclIndex {
         }
         var verdict = new Verdict(who, operation);
         each(resource, name, verdict);
+        return verdict.decision();
+    }
+
+    /**
+     * Decides about an MQTT topic name or a subscription's filter. An ACL counts only if it covers the whole filter, so a subscription may include
+     * denied names, and each delivery must be checked too.
+     */
+    public Decision decideMqtt(ClientPrincipal who, Operation operation, String nameOrFilter, String clientId) {
+        if (image.isSuper(who.principal())) {
+            return new Decision(true, Optional.empty());
+        }
+        String wanted = operation == Operation.OPERATION_READ ? MqttFilters.unshared(nameOrFilter) : nameOrFilter;
+        var verdict = new Verdict(who, operation);
+        for (String principal : List.of(who.principal(), ClientPrincipal.USER + AclEntry.ANY)) {
+            for (AclEntry acl : mqttByPrincipal.getOrDefault(principal, List.of())) {
+                if (MqttAclMatcher.covers(acl, wanted, who.principal(), clientId)) {
+                    verdict.accept(acl);
+                }
+            }
+        }
         return verdict.decision();
     }
 

@@ -18,6 +18,7 @@ import io.varve.metadata.command.CommandBody.DeleteTopics;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.FenceBrokers;
 import io.varve.metadata.command.CommandBody.NoOp;
+import io.varve.metadata.command.CommandBody.OfMqtt;
 import io.varve.metadata.command.CommandBody.OfSecurity;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
@@ -89,6 +90,8 @@ final class BodyCodec {
             return CommandType.COMMAND_TYPE_ACKNOWLEDGE_DATA_LOSS;
         } else if (body instanceof OfSecurity c) {
             return SecurityBodyCodec.type(c);
+        } else if (body instanceof OfMqtt c) {
+            return MqttBodyCodec.type(c);
         }
         throw new IllegalStateException("unknown command " + body);
     }
@@ -172,6 +175,8 @@ final class BodyCodec {
             return PartitionBodyCodec.encode(c);
         } else if (body instanceof OfSecurity c) {
             return SecurityBodyCodec.encode(c);
+        } else if (body instanceof OfMqtt c) {
+            return MqttBodyCodec.encode(c);
         }
         return TopicBodyCodec.encode(body);
     }
@@ -218,6 +223,9 @@ final class BodyCodec {
             case COMMAND_TYPE_CREATE_PARTITIONS -> TopicBodyCodec.createPartitions(payload);
             case COMMAND_TYPE_ALTER_CONFIGS -> TopicBodyCodec.alterConfigs(payload);
             case COMMAND_TYPE_ALTER_GROUP_CONFIGS -> TopicBodyCodec.alterGroupConfigs(payload);
+            case COMMAND_TYPE_ADD_MQTT_ROUTE -> MqttBodyCodec.add(payload);
+            case COMMAND_TYPE_REMOVE_MQTT_ROUTE -> MqttBodyCodec.remove(payload);
+            case COMMAND_TYPE_CREATE_DEFAULT_MQTT_ROUTE -> MqttBodyCodec.createDefault(payload);
             case COMMAND_TYPE_ALTER_PARTITION -> PartitionBodyCodec.alterPartition(payload);
             case COMMAND_TYPE_ELECT_LEADERS -> PartitionBodyCodec.electLeaders(payload);
             case COMMAND_TYPE_ACKNOWLEDGE_DATA_LOSS -> PartitionBodyCodec.acknowledgeDataLoss(payload);

@@ -9,6 +9,7 @@ import io.varve.metadata.access.Verifier;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.Endpoint;
 import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.NodeReport;
 import io.varve.metadata.image.ReplicaId;
 import java.util.Collections;
@@ -293,6 +294,18 @@ public sealed interface CommandBody {
      * @param imageIndex 0: do not compare
      */
     record NoOp(int imageCrc, long imageIndex) implements CommandBody {}
+
+    /** A change of the MQTT routes. */
+    sealed interface OfMqtt extends CommandBody {}
+
+    /** Inserts a route before the first one that covers it, or else at the end. */
+    record AddMqttRoute(MqttRoute route) implements OfMqtt {}
+
+    /** Removes a route, and keeps its topic. */
+    record RemoveMqttRoute(String filter) implements OfMqtt {}
+
+    /** Creates a topic together with the route {@code #} to it. It takes effect once in the life of a cluster. */
+    record CreateDefaultMqttRoute(TopicToCreate topic) implements OfMqtt {}
 
     /** A change of users or rules. */
     sealed interface OfSecurity extends CommandBody {}

@@ -130,7 +130,7 @@ final class TopicBodyCodec {
         return changes;
     }
 
-    private static io.varve.proto.metadata.v1.TopicToCreate topic(TopicToCreate t) {
+    static io.varve.proto.metadata.v1.TopicToCreate topic(TopicToCreate t) {
         return io.varve.proto.metadata.v1.TopicToCreate.newBuilder()
                 .setName(t.name())
                 .setTopicId(Uuids.toBytes(t.topicId()))
@@ -143,7 +143,7 @@ final class TopicBodyCodec {
                 .build();
     }
 
-    private static TopicToCreate topic(io.varve.proto.metadata.v1.TopicToCreate t) {
+    static TopicToCreate topic(io.varve.proto.metadata.v1.TopicToCreate t) {
         return new TopicToCreate(
                 t.getName(),
                 Uuids.fromBytes(t.getTopicId()),

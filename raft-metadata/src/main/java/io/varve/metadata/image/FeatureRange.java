@@ -28,8 +28,11 @@ public record FeatureRange(int min, int max) {
     /** From here on there are queues, group configs and the topic config {@code delayed.delivery} (Q23). */
     public static final int QUEUES = 6;
 
+    /** From here on there are MQTT routes, ACLs for MQTT topics, the topic {@code __mqtt_state} and MQTT's peer messages. */
+    public static final int MQTT = 7;
+
     /** What this software understands. */
-    public static final FeatureRange SUPPORTED = new FeatureRange(1, QUEUES);
+    public static final FeatureRange SUPPORTED = new FeatureRange(1, MQTT);
 
     public boolean contains(int level) {
         return min <= level && level <= max;

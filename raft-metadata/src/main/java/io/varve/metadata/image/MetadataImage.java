@@ -10,6 +10,7 @@ import io.varve.metadata.image.MetadataRecord.DataLossRecord;
 import io.varve.metadata.image.MetadataRecord.DataLossRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
+import io.varve.metadata.image.MetadataRecord.OfMqtt;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.ProducerIdsRecord;
@@ -59,7 +60,8 @@ public record MetadataImage(
      *
      * @param groupConfigs by group id; none is empty
      */
-    public record Policies(SecurityImage security, PSortedMap<String, GroupConfig> groupConfigs) {}
+    public record Policies(
+            SecurityImage security, PSortedMap<String, GroupConfig> groupConfigs, MqttRoutes mqttRoutes) {}
 
     /** Before the first command. */
     public static final MetadataImage EMPTY = new MetadataImage(
@@ -70,7 +72,7 @@ public record MetadataImage(
             TreePMap.empty(),
             TopicsImage.EMPTY,
             new Answered(0, RequestsImage.EMPTY),
-            new Policies(SecurityImage.EMPTY, TreePMap.empty()));
+            new Policies(SecurityImage.EMPTY, TreePMap.empty(), MqttRoutes.EMPTY));
 
     /** The first producer id that nobody has been given. */
     public long nextProducerId() {
@@ -97,6 +99,10 @@ public record MetadataImage(
     /** The configs of a group; {@link GroupConfig#DEFAULT} if it has none. */
     public GroupConfig groupConfig(String group) {
         return groupConfigs().getOrDefault(group, GroupConfig.DEFAULT);
+    }
+
+    public MqttRoutes mqttRoutes() {
+        return policies.mqttRoutes();
     }
 
     public Optional<BrokerImage> broker(int id) {
@@ -173,11 +179,13 @@ public record MetadataImage(
         } else if (r instanceof FeatureRecord f) {
             return new MetadataImage(index, term, f.level(), controller, brokers, topics, answered, policies);
         } else if (r instanceof OfSecurity fact) {
-            return with(new Policies(fact.in(security()), policies.groupConfigs()));
+            return with(new Policies(fact.in(security()), policies.groupConfigs(), mqttRoutes()));
         } else if (r instanceof GroupConfigRecord g) {
             var all = policies.groupConfigs();
             var next = g.config().values().isEmpty() ? all.minus(g.group()) : all.plus(g.group(), g.config());
-            return with(new Policies(security(), next));
+            return with(new Policies(security(), next, mqttRoutes()));
+        } else if (r instanceof OfMqtt fact) {
+            return with(new Policies(security(), policies.groupConfigs(), fact.in(mqttRoutes())));
         }
         throw new IllegalStateException("unknown record " + r);
     }
@@ -219,6 +227,7 @@ public record MetadataImage(
         security.quotas().forEach((principal, quota) -> records.add(new QuotaRecord(principal, quota)));
         security.revoked().forEach(serial -> records.add(new RevocationRecord(serial)));
         groupConfigs().forEach((group, config) -> records.add(new GroupConfigRecord(group, config)));
+        records.addAll(mqttRoutes().records());
         return records;
     }
 

@@ -85,6 +85,36 @@ public sealed interface MetadataRecord {
     /** The answer to a command that must not be executed twice. */
     record RequestRecord(RequestId id, long index, CommandResult answer) implements MetadataRecord {}
 
+    /** A fact about MQTT routes. */
+    sealed interface OfMqtt extends MetadataRecord {
+        /** The routes with this fact added or replaced. */
+        MqttRoutes in(MqttRoutes routes);
+    }
+
+    /** Inserts a route after {@code position} others. */
+    record MqttRouteRecord(int position, MqttRoute route) implements OfMqtt {
+        @Override
+        public MqttRoutes in(MqttRoutes routes) {
+            return routes.plus(position, route);
+        }
+    }
+
+    /** Removes the route with this filter. */
+    record MqttRouteRemovedRecord(String filter) implements OfMqtt {
+        @Override
+        public MqttRoutes in(MqttRoutes routes) {
+            return routes.minus(filter);
+        }
+    }
+
+    /** Ends every change of the routes. */
+    record MqttRoutesVersionRecord(long version, boolean initialized) implements OfMqtt {
+        @Override
+        public MqttRoutes in(MqttRoutes routes) {
+            return new MqttRoutes(version, initialized, routes.list());
+        }
+    }
+
     /** A fact about users and rules. */
     sealed interface OfSecurity extends MetadataRecord {
 

@@ -10,6 +10,7 @@ import io.varve.metadata.image.MetadataRecord.DataLossRecord;
 import io.varve.metadata.image.MetadataRecord.DataLossRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
+import io.varve.metadata.image.MetadataRecord.OfMqtt;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.ProducerIdsRecord;
@@ -84,6 +85,8 @@ public final class RecordCodec {
             out.setGroupConfig(io.varve.proto.metadata.v1.GroupConfigRecord.newBuilder()
                     .setGroup(g.group())
                     .addAllConfigs(configs(g.config().values())));
+        } else if (r instanceof OfMqtt fact) {
+            MqttRouteCodec.encode(fact, out);
         } else if (r instanceof OfSecurity fact) {
             SecurityCodec.encode(fact, out);
         } else {
@@ -129,6 +132,7 @@ public final class RecordCodec {
                 new GroupConfigRecord(
                         in.getGroupConfig().getGroup(),
                         GroupConfig.of(configs(in.getGroupConfig().getConfigsList())));
+            case MQTT_ROUTE, MQTT_ROUTE_REMOVED, MQTT_ROUTES_VERSION -> MqttRouteCodec.decode(in);
             case SECURITY, USER, USER_REMOVED, RULE, RULE_REMOVED, QUOTA, REVOKED_CERTIFICATE ->
                 SecurityCodec.decode(in);
             case RECORD_NOT_SET ->

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.machine;
 
+import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
 import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
+import io.varve.metadata.command.CommandBody.ChangeRules;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
+import io.varve.metadata.command.CommandBody.OfMqtt;
 import io.varve.metadata.command.CommandBody.OfSecurity;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
@@ -20,6 +23,7 @@ import io.varve.proto.v1.ErrorReason;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Which commands a cluster may use. A voter stops at a command that it does not know, so one that is new to any node must not
@@ -40,6 +44,9 @@ public final class FeatureLevels {
                 || body instanceof SetBrokerDuty
                 || body instanceof UnregisterBroker
                 || (body instanceof ElectLeaders election && election.stays());
+        if (needsMqtt(body)) {
+            return mqttRefusal(image);
+        }
         if (body instanceof OfSecurity) {
             return below(image, FeatureRange.ACCESS);
         }
@@ -50,6 +57,20 @@ public final class FeatureLevels {
             return queueRefusal(image);
         }
         return isNew ? refusal(image) : Optional.empty();
+    }
+
+    /** Whether a command changes MQTT routes or the ACLs of MQTT topics. */
+    public static boolean needsMqtt(CommandBody body) {
+        return body instanceof OfMqtt || (body instanceof ChangeRules acls && namesMqttTopics(acls));
+    }
+
+    private static boolean namesMqttTopics(ChangeRules acls) {
+        return Stream.concat(acls.added().stream(), acls.removed().stream()).anyMatch(AclEntry::isForMqtt);
+    }
+
+    /** Why the cluster cannot serve MQTT yet; empty if it can. */
+    public static Optional<MetadataError> mqttRefusal(MetadataImage image) {
+        return below(image, FeatureRange.MQTT);
     }
 
     /** Why nothing can be done yet that nodes understand from {@link FeatureRange#MOVES} on; empty if it can. */

@@ -4,10 +4,14 @@ package io.varve.metadata.machine;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfigCatalog;
+import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
+import io.varve.metadata.image.MetadataRecord.MqttRouteRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
+import io.varve.metadata.image.MqttRoute;
+import io.varve.metadata.image.MqttRoutes;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import java.util.List;
@@ -33,7 +37,23 @@ public final class ImageInvariants {
         }
         return image.groupConfigs().keySet().stream()
                 .flatMap(group -> groupViolation(image, group).stream())
-                .findFirst();
+                .findFirst()
+                .or(() -> image.mqttRoutes().list().stream()
+                        .flatMap(route -> routeViolation(image, route).stream())
+                        .findFirst());
+    }
+
+    /** MQTT routes are valid, bounded in number and absent below their feature level, and none covers a later one. */
+    private static Optional<String> routeViolation(MetadataImage image, MqttRoute route) {
+        var routes = image.mqttRoutes().list();
+        if (image.featureLevel() < FeatureRange.MQTT || routes.size() > MqttRoutes.MAX_ROUTES) {
+            return Optional.of("there are " + routes.size() + " MQTT routes at feature level " + image.featureLevel());
+        }
+        if (routes.subList(0, routes.lastIndexOf(route)).stream()
+                .anyMatch(earlier -> earlier.covers(route.plainFilter()))) {
+            return Optional.of("an earlier MQTT route covers " + route.filter());
+        }
+        return MqttRouteCommands.filterRefusal(route).map(MetadataError::message);
     }
 
     /** Q1, Q23: the configs of groups are valid, bounded in number, and absent below their feature level. */
@@ -55,6 +75,11 @@ public final class ImageInvariants {
         for (var r : draft.records()) {
             if (r instanceof GroupConfigRecord g) {
                 var problem = groupViolation(image, g.group());
+                if (problem.isPresent()) {
+                    return problem;
+                }
+            } else if (r instanceof MqttRouteRecord m) {
+                var problem = routeViolation(image, m.route());
                 if (problem.isPresent()) {
                     return problem;
                 }

@@ -16,6 +16,7 @@ import io.varve.metadata.command.CommandBody.DeleteTopics;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.FenceBrokers;
 import io.varve.metadata.command.CommandBody.NoOp;
+import io.varve.metadata.command.CommandBody.OfMqtt;
 import io.varve.metadata.command.CommandBody.OfSecurity;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
@@ -137,6 +138,8 @@ public final class MetadataMachine {
             return ConfigCommands.alter(draft, c);
         } else if (body instanceof AlterGroupConfigs c) {
             return GroupConfigCommands.alter(draft, c);
+        } else if (body instanceof OfMqtt c) {
+            return MqttRouteCommands.execute(draft, c);
         } else if (body instanceof AlterPartition c) {
             return PartitionCommands.alter(draft, c);
         } else if (body instanceof ResignLeadership c) {

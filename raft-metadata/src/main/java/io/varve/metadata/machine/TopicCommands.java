@@ -37,7 +37,7 @@ final class TopicCommands {
         return new Topics(results);
     }
 
-    private static TopicResult create(Draft draft, TopicToCreate t) {
+    static TopicResult create(Draft draft, TopicToCreate t) {
         var sameId = draft.image().topic(t.topicId());
         if (sameId.isPresent() && sameId.get().name().equals(t.name())) {
             // The same command once more.

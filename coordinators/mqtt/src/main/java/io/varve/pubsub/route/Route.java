@@ -4,6 +4,7 @@ package io.varve.pubsub.route;
 import io.varve.proto.MqttFilters;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -85,5 +86,21 @@ public final class Route {
         String[] levels = MqttFilters.levels(filter);
         levels[keyLevel] = key;
         return String.join("/", levels);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Route that
+                && filter.equals(that.filter)
+                && keyLevel == that.keyLevel
+                && topicId.equals(that.topicId)
+                && inward == that.inward
+                && outward == that.outward
+                && startOffsets.equals(that.startOffsets);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(filter, topicId);
     }
 }

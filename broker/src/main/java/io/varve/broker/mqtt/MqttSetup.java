@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.mqtt;
+
+import io.varve.broker.admin.AdminContext;
+import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.error.Futures;
+import io.varve.coordinator.CoordinatorTopic;
+import io.varve.metadata.Controller;
+import io.varve.metadata.NewTopicSpec;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.pubsub.MqttNode;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Creates the state topic, the default topic and the default route when the first device connects. No method blocks. <i>Thread-safe.</i> */
+public final class MqttSetup {
+    /** The topic of the default route. */
+    public static final String DEFAULT_TOPIC = "mqtt";
+
+    private static final int DEFAULT_PARTITIONS = 6;
+    private static final NewTopicSpec DEFAULT_SPEC = NewTopicSpec.of(DEFAULT_TOPIC, DEFAULT_PARTITIONS, 0, Map.of());
+
+    private final Supplier<MetadataImage> image;
+    private final Controller controller;
+    private final InternalTopicCreator stateTopic;
+    private CompletableFuture<Void> attempt = CompletableFuture.completedFuture(null); // guarded by this
+
+    /** @param statePartitions the number of shards, if this node creates the state topic */
+    public MqttSetup(AdminContext context, int statePartitions) {
+        this.image = context.image();
+        this.controller = context.controller();
+        this.stateTopic = new InternalTopicCreator(
+                new CoordinatorTopic(MqttNode.STATE_TOPIC, statePartitions, "MQTT session"),
+                FeatureRange.MQTT,
+                image,
+                controller,
+                context.node().configuredVoters(),
+                context.node().maxBatchBytes());
+    }
+
+    /**
+     * Completes, on any thread, when this node's image has everything that a device needs. It fails with a {@code BrokerException} that names the
+     * remedy. Concurrent callers share one attempt, and the next call after a failure starts another.
+     */
+    public CompletableFuture<Void> ready() {
+        return image.get().mqttRoutes().initialized() && stateTopic.exists()
+                ? CompletableFuture.completedFuture(null)
+                : Futures.withBrokerErrors(sharedAttempt());
+    }
+
+    private synchronized CompletableFuture<Void> sharedAttempt() {
+        if (attempt.isDone()) {
+            // The dry run keeps refused devices, which reconnect forever, from writing to the metadata log.
+            // The state topic comes first, because it waits for the nodes that the default topic's replicas need too.
+            attempt = controller
+                    .createDefaultMqttRoute(DEFAULT_SPEC, true)
+                    .thenCompose(valid -> stateTopic.ready())
+                    .thenCompose(created -> controller.createDefaultMqttRoute(DEFAULT_SPEC, false));
+        }
+        return attempt;
+    }
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.mqtt;
+
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MqttRoute;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.pubsub.MqttNode;
+import io.varve.pubsub.link.MqttView;
+import io.varve.pubsub.link.MqttView.Leader;
+import io.varve.pubsub.route.Route;
+import io.varve.pubsub.route.Routes;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/** Extracts what the MQTT cores need from a metadata image. It is pure, and the simulator uses it too. */
+public final class MqttViews {
+    private MqttViews() {}
+
+    /** Two views are equal unless the routes, or the leaders of shards or of routed topics, have changed. */
+    public static MqttView of(MetadataImage image) { // M4: all parts come from one image.
+        List<MqttRoute> stored = image.mqttRoutes().list();
+        Map<UUID, List<Leader>> topics = new LinkedHashMap<>();
+        for (MqttRoute route : stored) {
+            image.topic(route.topicId()).ifPresent(topic -> topics.computeIfAbsent(topic.id(), id -> leaders(topic)));
+        }
+        // A route whose topic was deleted stays, so that its messages are refused instead of going to a wider route.
+        List<Route> routes = stored.stream().map(MqttViews::route).toList();
+        return new MqttView(
+                image.topic(MqttNode.STATE_TOPIC).map(MqttViews::leaders).orElse(List.of()),
+                new Routes(image.mqttRoutes().version(), routes),
+                Collections.unmodifiableMap(topics));
+    }
+
+    private static Route route(MqttRoute route) {
+        return new Route(
+                route.filter(),
+                route.topicId(),
+                route.direction().inward(),
+                route.direction().outward(),
+                route.startOffsets());
+    }
+
+    private static List<Leader> leaders(TopicImage topic) {
+        return topic.partitions().stream().map(MqttViews::leader).toList();
+    }
+
+    private static Leader leader(PartitionImage partition) {
+        int node = partition.leader() == PartitionImage.NO_LEADER ? Leader.NONE.nodeId() : partition.leader();
+        return new Leader(node, partition.leaderEpoch());
+    }
+}
