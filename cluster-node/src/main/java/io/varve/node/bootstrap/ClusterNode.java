@@ -92,8 +92,9 @@ public final class ClusterNode implements AutoCloseable {
         this.groups = new GroupsStep(base);
         var transactions = new TransactionsStep(base, groups, metrics, health);
         var queues = new QueuesStep(base, metrics);
-        this.partitions = new PartitionsStep(
-                base, push, groups, transactions, queues, changes, () -> stopWanted, this::metadataLost);
+        var mqtt = new MqttStep(base, transactions::replica, disk, metrics);
+        var coordinators = new CoordinatorSteps(groups, transactions, queues, mqtt);
+        this.partitions = new PartitionsStep(base, push, coordinators, changes, () -> stopWanted, this::metadataLost);
         var upkeep = new UpkeepStep(config, data, partitions, disk, health, tasks);
         var scrub = new ScrubStep(config.storage().scrub(), data, metrics, tasks);
         var services = new ServicesStep(base, partitions, groups, changes, disk, health, metrics, loaded.settings());
@@ -115,6 +116,7 @@ public final class ClusterNode implements AutoCloseable {
                         groups,
                         transactions,
                         queues,
+                        mqtt,
                         partitions,
                         upkeep,
                         scrub,

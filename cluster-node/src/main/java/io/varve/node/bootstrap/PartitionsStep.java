@@ -40,9 +40,7 @@ final class PartitionsStep implements NodeStep {
 
     private final CoreSteps base;
     private final PushStep push;
-    private final GroupsStep groups;
-    private final TransactionsStep transactions;
-    private final QueuesStep queues;
+    private final CoordinatorSteps steps;
     private final ChangeBell changes;
     private final BooleanSupplier stopWanted;
     private final Consumer<Throwable> onFatal;
@@ -74,17 +72,13 @@ final class PartitionsStep implements NodeStep {
     PartitionsStep(
             CoreSteps base,
             PushStep push,
-            GroupsStep groups,
-            TransactionsStep transactions,
-            QueuesStep queues,
+            CoordinatorSteps steps,
             ChangeBell changes,
             BooleanSupplier stopWanted,
             Consumer<Throwable> onFatal) {
         this.base = base;
         this.push = push;
-        this.groups = groups;
-        this.transactions = transactions;
-        this.queues = queues;
+        this.steps = steps;
         this.changes = changes;
         this.stopWanted = stopWanted;
         this.onFatal = onFatal;
@@ -101,8 +95,7 @@ final class PartitionsStep implements NodeStep {
         DamagedReplicas damaged = new DamagedReplicas(
                 () -> base.broker().broker(), base.controller().controller()::report);
         Resignations resignations = new Resignations(base.threads().timer(), new ToController(), damaged::found);
-        List<InternalTopic> coordinators =
-                List.of(groups.led(), transactions.transactions().local().topic(), queues.topic());
+        List<InternalTopic> coordinators = steps.topics();
         PartitionRuntime runtime = new PartitionRuntime(
                 base.threads().loops(),
                 base.threads().coldReads(),
@@ -118,18 +111,17 @@ final class PartitionsStep implements NodeStep {
                 image -> {
                     push.imageApplied(image);
                     coordinators.forEach(InternalTopic::imageChanged);
+                    mqtt().node().imageChanged();
                     session.imageApplied(image);
                     changes.ring();
                 },
                 onFatal);
         partitions = made;
-        transactions.use(made.table());
+        transactions().use(made.table());
         push.carry(made);
         base.broker().onIsolated(isolated -> {
             base.threads().loops().isolated(isolated);
-            groups.coordinator().runtime().onIsolated(isolated);
-            transactions.transactions().coordinator().runtime().onIsolated(isolated);
-            queues.onIsolated(isolated);
+            steps.onIsolated(isolated);
         });
         var reports = new ReplicaReports(
                 base.data().directory(),
@@ -147,11 +139,15 @@ final class PartitionsStep implements NodeStep {
     }
 
     TransactionsStep transactions() {
-        return transactions;
+        return steps.transactions();
     }
 
     QueuesStep queues() {
-        return queues;
+        return steps.queues();
+    }
+
+    MqttStep mqtt() {
+        return steps.mqtt();
     }
 
     NodePartitions partitions() {

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.bootstrap;
+
+import io.netty.buffer.PooledByteBufAllocator;
+import io.varve.broker.coordinator.PartitionCoordinatorLog;
+import io.varve.broker.data.AppendGate;
+import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.mqtt.NodeMqtt;
+import io.varve.broker.mqtt.PartitionLogs;
+import io.varve.loop.BoundedPool;
+import io.varve.loop.LoopThread;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.node.metrics.NodeMetrics;
+import io.varve.node.peer.GrpcMqttNetwork;
+import io.varve.node.peer.MqttLinkGrpcService;
+import io.varve.node.peer.PeerChannels;
+import io.varve.pubsub.MqttNode;
+import io.varve.pubsub.link.MqttObserver;
+import java.security.SecureRandom;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Starts the MQTT loop. Every node runs it, with or without an MQTT listener, because any node can lead a shard or a routed partition. */
+final class MqttStep implements NodeStep {
+    private static final Logger LOG = LoggerFactory.getLogger(MqttStep.class);
+    private static final long QUEUED_FRAME_BYTES_MAX = 48 << 20;
+
+    private final CoreSteps base;
+    private final PartitionLookup.Replicas replicas;
+    private final AppendGate disk;
+    private final NodeMetrics metrics;
+    private final ExecutorService parsers = BoundedPool.of("mqtt-parser", 1, PartitionLogs.UNPARSED_READS_MAX);
+    private @Nullable NodeMqtt node;
+
+    MqttStep(CoreSteps base, PartitionLookup.Replicas replicas, AppendGate disk, NodeMetrics metrics) {
+        this.base = base;
+        this.replicas = replicas;
+        this.disk = disk;
+        this.metrics = metrics;
+    }
+
+    @Override
+    public String name() {
+        return "mqtt";
+    }
+
+    @Override
+    public void start() {
+        int self = base.config().identity().id();
+        var network = new GrpcMqttNetwork(
+                to -> base.peers().channels().channel(to, PeerChannels.Use.MQTT), QUEUED_FRAME_BYTES_MAX);
+        var logs = new PartitionLogs(
+                replicas, this::maxBatchBytes, disk, PooledByteBufAllocator.DEFAULT, System::nanoTime, parsers);
+        MqttNode cores = new MqttNode(
+                self,
+                new SecureRandom().nextLong(),
+                base.config().mqtt().cores(),
+                new MqttNode.Ports(network, logs, MqttObserver.NONE),
+                LoopThread.factory(),
+                (doing, cause) -> LOG.error("{} failed", doing, cause));
+        node = new NodeMqtt(
+                cores,
+                self,
+                base.metadata().source()::image,
+                partition -> new PartitionCoordinatorLog(
+                        partition,
+                        PooledByteBufAllocator.DEFAULT,
+                        System::nanoTime,
+                        PartitionCoordinatorLog.WINDOW_BYTES));
+        base.peers().listener().add(new MqttLinkGrpcService(cores::receive, cores.runtime()::execute));
+    }
+
+    private int maxBatchBytes(UUID topicId) {
+        int ofNode = base.config().memory().maxBatchBytes();
+        return base.metadata()
+                .source()
+                .image()
+                .topic(topicId)
+                .map(topic ->
+                        (int) Math.min(ofNode, TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES)))
+                .orElse(ofNode);
+    }
+
+    NodeMqtt node() {
+        return Objects.requireNonNull(node);
+    }
+
+    @Override
+    public void stop() {
+        if (node != null) {
+            node.cores().close();
+        }
+        parsers.shutdown();
+    }
+}
