@@ -61,13 +61,8 @@ public final class ClusterNode implements AutoCloseable {
         this.http = new HttpStep(config.network(), certificate, health, metrics);
         var addresses = new AddressesStep(config);
         var threads = new ThreadsStep(config, tasks);
-        this.disk = new DiskWatch(
-                config.disk(),
-                config.identity().id(),
-                config.storage().directory(),
-                health,
-                why -> threads.loops().diskFull(why.orElse(null)));
-        var calls = new CallMetrics(metrics.registry());
+        this.disk = diskWatch(threads);
+var calls = new CallMetrics(metrics.registry());
         var data = new DataDirectoryStep(config, new TimedFiles(files, metrics.times()::flushed));
 
         var peers = new PeerListenerStep(config, addresses, threads, certificate);
@@ -127,7 +122,9 @@ public final class ClusterNode implements AutoCloseable {
                 step -> health.report(COMPONENT, "STARTING", "the node is starting: " + step));
     }
 
-    /** A node that is not started. */
+    private DiskWatch diskWatch(ThreadsStep threads) { return new DiskWatch(config.disk(), config.identity().id(), config.storage().directory(), health, why -> threads.loops().diskFull(why.orElse(null))); }
+
+/** A node that is not started. */
     public static ClusterNode of(LoadedConfig loaded) {
         return new ClusterNode(loaded, new RealFiles());
     }

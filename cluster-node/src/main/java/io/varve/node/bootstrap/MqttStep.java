@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.node.metrics.MqttGauges;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.coordinator.PartitionCoordinatorLog;
 import io.varve.broker.data.AppendGate;
@@ -59,7 +60,7 @@ final class MqttStep implements NodeStep {
                 self,
                 new SecureRandom().nextLong(),
                 base.config().mqtt().cores(),
-                new MqttNode.Ports(network, logs, MqttObserver.NONE),
+                new MqttNode.Ports(network, logs, metrics.mqtt()),
                 LoopThread.factory(),
                 (doing, cause) -> LOG.error("{} failed", doing, cause));
         node = new NodeMqtt(
@@ -71,7 +72,7 @@ final class MqttStep implements NodeStep {
                         PooledByteBufAllocator.DEFAULT,
                         System::nanoTime,
                         PartitionCoordinatorLog.WINDOW_BYTES));
-        base.peers().listener().add(new MqttLinkGrpcService(cores::receive, cores.runtime()::execute));
+        metrics.collect(new MqttGauges(cores::status, base.config().mqtt())); base.peers().listener().add(new MqttLinkGrpcService(cores::receive, cores.runtime()::execute));
     }
 
     private int maxBatchBytes(UUID topicId) {

@@ -2,9 +2,10 @@
 package io.varve.record;
 
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the keys, headers and positions of one batch's records without an object for each, for compaction and for queues. Records come as they are
+ * Reads the keys, headers and positions of one batch's records without an object for each, for compaction, queues and MQTT. Records come as they are
  * stored, so that they can be copied as they are.
  *
  * <p>Confined to one thread.
@@ -19,6 +20,8 @@ public final class KeyCursor {
     private final ByteBuffer records;
     private final int end;
     private final long baseOffset;
+    private final long baseTimestamp;
+    private final @Nullable Long logAppendTime;
     private final int lastOffsetDelta;
     private final int count;
     private int seen;
@@ -30,6 +33,7 @@ public final class KeyCursor {
     private int keyLength;
     private int valueAt;
     private int valueLength;
+    private int headerCount;
     private int headerValueAt;
     private int headerValueLength;
 
@@ -38,6 +42,10 @@ public final class KeyCursor {
         this.end = end;
         this.nextAt = from;
         baseOffset = BatchHeader.baseOffset(batch, at);
+        baseTimestamp = BatchHeader.baseTimestamp(batch, at);
+        logAppendTime = BatchHeader.timestampType(batch, at) == TimestampType.LOG_APPEND_TIME
+                ? (Long) BatchHeader.maxTimestamp(batch, at)
+                : null;
         lastOffsetDelta = BatchHeader.lastOffsetDelta(batch, at);
         count = BatchHeader.recordCount(batch, at);
     }
@@ -146,6 +154,7 @@ public final class KeyCursor {
             if (headers < 0) {
                 throw bad("a record declares " + headers + " headers");
             }
+            headerCount = headers;
             for (int i = 0; i < headers; i++) {
                 int nameLength = varint(recordEnd);
                 int nameAt = skipField(nameLength, recordEnd);
@@ -162,6 +171,11 @@ public final class KeyCursor {
         return headerValueLength >= 0;
     }
 
+    /** Returns the number of the record's headers, after {@link #findHeader}. */
+    public int headerCount() {
+        return headerCount;
+    }
+
     public int headerValueAt() {
         return headerValueAt;
     }
@@ -171,12 +185,22 @@ public final class KeyCursor {
     }
 
     /** Where the record begins, its length field included. */
-    int recordAt() {
+    public int recordAt() {
         return recordAt;
     }
 
-    int recordEnd() {
+    public int recordEnd() {
         return nextAt;
+    }
+
+    /**
+     * Decodes a whole record without moving the cursor.
+     *
+     * @param at a position that {@link #recordAt} has returned
+     * @throws InvalidBatchException if the record is malformed
+     */
+    public LogRecord record(int at) {
+        return new RecordCursor(records, at, end).read(baseOffset, 0, lastOffsetDelta, baseTimestamp, logAppendTime);
     }
 
     /** Steps over a field of this length, where -1 means null, and returns where it begins. */

@@ -29,7 +29,7 @@ final class RecordCursor {
     private int recordEnd;
     private final int end;
 
-    private RecordCursor(ByteBuffer bytes, int from, int until) {
+    RecordCursor(ByteBuffer bytes, int from, int until) {
         this.bytes = bytes;
         this.position = from;
         this.recordEnd = from;

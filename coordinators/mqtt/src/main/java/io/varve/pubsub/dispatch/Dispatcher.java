@@ -9,15 +9,15 @@ import io.varve.proto.internal.v1.ReadMessages;
 import io.varve.proto.internal.v1.ReadMessages.Kind;
 import io.varve.pubsub.link.Calls;
 import io.varve.pubsub.link.Cores;
+import io.varve.pubsub.link.MqttObserver;
 import io.varve.pubsub.link.MqttView;
 import io.varve.pubsub.link.Origin;
 import io.varve.pubsub.link.Responder;
 import io.varve.pubsub.route.DataPartition;
 import io.varve.pubsub.route.FilterTrie;
-import java.util.HashMap;
+import io.varve.record.InvalidBatchException;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -27,24 +27,11 @@ public final class Dispatcher {
     private static final int RESPONSE_BYTES = 256 << 10;
     private static final int RESPONSE_MESSAGES = 1000;
 
-    /** The filters of one shard. */
-    private static final class Registration {
-        final FilterTrie<Boolean> filters = new FilterTrie<>();
-        final Origin origin;
-        final long id;
-        long sequence;
-
-        Registration(Origin origin, long id) {
-            this.origin = origin;
-            this.id = id;
-        }
-    }
-
     private final Cores cores;
     private final DataLogs logs;
     private final PageCache pages;
     private final Appends appends;
-    private final Map<Integer, Registration> registrations = new HashMap<>();
+    private final ShardFilters filters = new ShardFilters();
     private final Set<Read> reads = new LinkedHashSet<>();
 
     public Dispatcher(Cores cores, DataLogs logs) {
@@ -58,22 +45,8 @@ public final class Dispatcher {
         appends.append(shard, request, responder);
     }
 
-    /** Applies a change unless an earlier one was lost. The shard's next read then finds the registration outdated (M7). */
     public void changeFilters(Origin origin, FilterChange change) {
-        if (change.getSequence() == 1) {
-            registrations.put(change.getShard(), new Registration(origin, change.getRegistration()));
-        }
-        Registration known = registration(change.getShard(), origin, change.getRegistration());
-        if (known != null && change.getSequence() == known.sequence + 1) {
-            known.sequence++;
-            change.getRemovedList().forEach(filter -> known.filters.remove(filter, true));
-            change.getAddedList().forEach(filter -> known.filters.add(filter, true));
-        }
-    }
-
-    private @Nullable Registration registration(int shard, Origin origin, long id) {
-        Registration known = registrations.get(shard);
-        return known != null && known.id == id && known.origin.equals(origin) ? known : null;
+        filters.change(origin, change);
     }
 
     public void read(int shard, ReadMessages request, Responder responder) {
@@ -138,10 +111,10 @@ public final class Dispatcher {
         void advance(@Nullable Page loaded) {
             int epoch = cores.view().leader(partition).epoch();
             DataLogs.Positions positions = logs.positions(partition, epoch);
-            FilterTrie<Boolean> filters = filters();
+            boolean needsFilters = request.getKind() == Kind.KIND_FEED || request.getKind() == Kind.KIND_END;
             if (positions == null) {
                 fail(LinkResponse.newBuilder().setWhy("this node is not the leader"));
-            } else if (filters == null) {
+            } else if (needsFilters && !filters.isCurrent(shard, responder.origin(), request)) {
                 fail(LinkResponse.newBuilder().setStatus(LinkResponse.Status.STATUS_UNREGISTERED));
             } else if (request.getKind() == Kind.KIND_END) {
                 offset = positions.lastStableOffset();
@@ -158,7 +131,7 @@ public final class Dispatcher {
                 for (Page page = loaded != null ? loaded : pages.cached(partition, offset);
                         page != null && !isFull();
                         page = pages.cached(partition, offset)) {
-                    examine(page, filters);
+                    examine(page);
                     response.setLagMs(
                             offset >= positions.lastStableOffset()
                                     ? 0
@@ -170,14 +143,6 @@ public final class Dispatcher {
                     pages.load(partition, epoch, offset, this);
                 }
             }
-        }
-
-        private @Nullable FilterTrie<Boolean> filters() {
-            if (request.getKind() != Kind.KIND_FEED && request.getKind() != Kind.KIND_END) {
-                return scanned;
-            }
-            Registration known = registration(shard, responder.origin(), request.getRegistration());
-            return known != null && known.sequence >= request.getRegistrationSequence() ? known.filters : null;
         }
 
         private boolean isAnswerable(DataLogs.Positions positions) {
@@ -196,18 +161,18 @@ public final class Dispatcher {
                     || (request.getKind() == Kind.KIND_FETCH && fetched == request.getOffsetsCount());
         }
 
-        private void examine(Page page, FilterTrie<Boolean> filters) {
+        private void examine(Page page) {
             if (request.getKind() == Kind.KIND_SCAN) {
                 cores.observer().scanned(page.bytes);
             }
-            for (Page.Item item : page.from(offset)) {
-                if (isWanted(item, filters)) {
-                    LoggedMessage message = item.message(partition);
-                    response.addMessages(message);
-                    bytes += message.getSerializedSize();
-                    if (isFull()) {
-                        offset = item.record.offset() + 1;
-                        return;
+            if (request.getKind() != Kind.KIND_FEED || page.hasRetained || filters.hasFilters(shard)) {
+                for (Page.Item item : page.from(offset)) {
+                    if (isWanted(item)) {
+                        add(item);
+                        if (isFull()) {
+                            offset = item.offset + 1;
+                            return;
+                        }
                     }
                 }
             }
@@ -217,16 +182,25 @@ public final class Dispatcher {
             }
         }
 
-        private boolean isWanted(Page.Item item, FilterTrie<Boolean> filters) {
-            if (request.getKind() == Kind.KIND_FETCH) {
-                return skipFetchedBelow(item.record.offset()) && request.getOffsets(fetched) == item.record.offset();
+        private boolean isWanted(Page.Item item) {
+            return switch (request.getKind()) {
+                case KIND_FETCH -> skipFetchedBelow(item.offset) && request.getOffsets(fetched) == item.offset;
+                case KIND_SCAN -> !scanned.match(item.name).isEmpty();
+                default ->
+                    filters.matches(shard, item) || (item.retain && cores.view().shardOf(item.name) == shard);
+            };
+        }
+
+        private void add(Page.Item item) {
+            try {
+                LoggedMessage message = item.message(request.getPosition());
+                if (request.getKind() != Kind.KIND_SCAN || message.getMessage().getQos() > 0) { // M9
+                    response.addMessages(message);
+                    bytes += message.getSerializedSize();
+                }
+            } catch (InvalidBatchException e) {
+                cores.observer().dropped(MqttObserver.Drop.INVALID_RECORD, 1);
             }
-            boolean matches =
-                    !filters.isEmpty() && !filters.match(item.levels()).isEmpty();
-            if (request.getKind() == Kind.KIND_SCAN) {
-                return matches && item.message(partition).getMessage().getQos() > 0; // M9
-            }
-            return matches || (item.retain && cores.view().shardOf(item.name) == shard);
         }
 
         /** Returns whether an offset is left to fetch. */

@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.dispatch;
 
-import io.varve.proto.MqttFilters;
+import io.varve.proto.coordinator.v1.LogPosition;
 import io.varve.proto.coordinator.v1.LoggedMessage;
-import io.varve.pubsub.route.DataPartition;
 import io.varve.pubsub.route.MqttRecords;
 import io.varve.pubsub.route.Route;
+import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
-import io.varve.record.BatchReader;
 import io.varve.record.InvalidBatchException;
-import io.varve.record.LogRecord;
-import io.varve.record.RecordHeader;
+import io.varve.record.KeyCursor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -27,46 +25,61 @@ public final class Page {
     /** The largest message that is delivered. It fits into a frame, and into a batch of the shard if it is retained. */
     private static final int MESSAGE_BYTES_MAX = 1_020_000;
 
-    private static final int RECORD_OVERHEAD_BYTES = 400;
+    /** M11: a page ends early when it takes this much memory, which well-compressed batches can reach. */
+    private static final int BYTES_MAX = 4 << 20;
+
+    private static final int ITEMS_MAX = 16_384;
+
+    /** A message of this size is built once for all shards. Keeping the many smaller ones would cost more than building them again. */
+    private static final int SHARED_MESSAGE_BYTES = 4096;
+
+    private static final int OBJECT_BYTES = 128;
+    private static final int HEADER_OVERHEAD_BYTES = 8;
 
     /** A record that can be delivered. */
     static final class Item {
-        final LogRecord record;
+        final long offset;
         final String name;
         final boolean retain;
-        private String @Nullable [] levels;
-        private @Nullable LoggedMessage message;
 
-        private Item(LogRecord record, String name) {
-            this.record = record;
+        /** The shards whose filters matched the name in that version of {@link ShardFilters}. */
+        Set<Integer> shards = Set.of();
+
+        long filtersVersion = -1;
+
+        private final KeyCursor batch;
+        private final int at;
+        private @Nullable LoggedMessage shared;
+
+        private Item(KeyCursor record, String name) {
+            this.batch = record;
+            this.at = record.recordAt();
+            this.offset = record.offset();
             this.name = name;
-            this.retain = MqttRecords.header(record, "mqtt.retain") != null;
+            this.retain = MqttRecords.mayBeRetained(record);
         }
 
-        String[] levels() {
-            if (levels == null) {
-                levels = MqttFilters.levels(name);
+        /** @throws InvalidBatchException if the record is malformed */
+        LoggedMessage message(LogPosition partition) {
+            if (shared != null) {
+                return shared;
             }
-            return levels;
-        }
-
-        LoggedMessage message(DataPartition partition) {
-            if (message == null) {
-                message = LoggedMessage.newBuilder()
-                        .setPosition(partition.at(record.offset()))
-                        .setMessage(MqttRecords.messageOf(record, name))
-                        .build();
-            }
+            LoggedMessage message = LoggedMessage.newBuilder()
+                    .setPosition(partition.toBuilder().setOffset(offset))
+                    .setMessage(MqttRecords.messageOf(batch.record(at), name))
+                    .build();
+            shared = message.getMessage().getPayload().size() >= SHARED_MESSAGE_BYTES ? message : null;
             return message;
         }
     }
 
     final long startOffset;
-    final long endOffset;
     final List<Item> items = new ArrayList<>();
     final Set<String> ids = new HashSet<>();
-    long bytes = RECORD_OVERHEAD_BYTES;
+    long endOffset;
+    long bytes = 4 * OBJECT_BYTES;
     int invalid;
+    boolean hasRetained;
     long lastTimestampMs;
 
     private Page(long startOffset, long endOffset) {
@@ -78,19 +91,23 @@ public final class Page {
     static DataLogs.Parser messages(int partition, long offset, List<Route> outward) {
         return (batches, endOffset) -> {
             Page page = new Page(offset, endOffset);
-            page.parse(batches, record -> {
-                String name = MqttRecords.nameOf(record, partition, outward);
-                int size = sizeOf(record);
-                page.bytes += size + RECORD_OVERHEAD_BYTES;
-                page.lastTimestampMs = record.timestampMs();
-                if (name == null || size > MESSAGE_BYTES_MAX) {
-                    page.invalid++;
-                } else {
-                    page.items.add(new Item(record, name));
-                }
-            });
+            page.parse(batches, record -> page.add(record, MqttRecords.nameOf(record, partition, outward)));
             return page;
         };
+    }
+
+    private void add(KeyCursor record, @Nullable String name) {
+        int size = record.recordEnd() - record.recordAt() + HEADER_OVERHEAD_BYTES * record.headerCount();
+        if (name == null || size > MESSAGE_BYTES_MAX) {
+            invalid++;
+            return;
+        }
+        Item item = new Item(record, name);
+        items.add(item);
+        hasRetained |= item.retain;
+        bytes += OBJECT_BYTES
+                + name.length()
+                + (size >= SHARED_MESSAGE_BYTES ? size + (long) OBJECT_BYTES * record.headerCount() : 0);
     }
 
     /** Returns a parser that keeps only the values of {@link MqttRecords#ID}. */
@@ -99,37 +116,46 @@ public final class Page {
             Page page = new Page(offset, endOffset);
             page.parse(
                     batches,
-                    record -> Optional.ofNullable(MqttRecords.header(record, MqttRecords.ID))
-                            .ifPresent(page.ids::add));
+                    record -> Optional.ofNullable(MqttRecords.idOf(record)).ifPresent(page.ids::add));
             return page;
         };
     }
 
-    private void parse(ByteBuffer batches, Consumer<LogRecord> each) {
+    private void parse(ByteBuffer batches, Consumer<KeyCursor> each) {
+        bytes += batches.remaining();
         for (int at = batches.position(); at < batches.limit(); at += BatchHeader.sizeInBytes(batches, at)) {
+            if (bytes >= BYTES_MAX && BatchHeader.baseOffset(batches, at) > startOffset) {
+                endOffset = BatchHeader.baseOffset(batches, at);
+                return;
+            }
             try {
-                BatchReader.of(batches.slice(at, BatchHeader.sizeInBytes(batches, at)), DECOMPRESSED_BYTES_MAX)
-                        .forEachRemaining(record -> {
-                            if (record.offset() >= startOffset) {
-                                each.accept(record);
-                            }
-                        });
+                if (!BatchHeader.isControl(batches, at) && !parseBatch(batches, at, each)) {
+                    return;
+                }
             } catch (InvalidBatchException e) {
                 invalid += BatchHeader.recordCount(batches, at);
             }
         }
     }
 
-    private static int sizeOf(LogRecord record) {
-        int size = sizeOf(record.key()) + sizeOf(record.value());
-        for (RecordHeader header : record.headers()) {
-            size += 3 * header.key().length() + sizeOf(header.value()) + 8;
+    /** Returns false if the page is full. */
+    private boolean parseBatch(ByteBuffer batches, int at, Consumer<KeyCursor> each) {
+        KeyCursor record = KeyCursor.of(batches, at, DECOMPRESSED_BYTES_MAX);
+        bytes += OBJECT_BYTES
+                + (BatchHeader.codec(batches, at) == BatchCodec.NONE
+                        ? 0
+                        : record.memory().capacity());
+        lastTimestampMs = BatchHeader.maxTimestamp(batches, at);
+        while (record.next()) {
+            if (items.size() + ids.size() >= ITEMS_MAX) {
+                endOffset = record.offset();
+                return false;
+            }
+            if (record.offset() >= startOffset) {
+                each.accept(record);
+            }
         }
-        return size;
-    }
-
-    private static int sizeOf(@Nullable ByteBuffer bytes) {
-        return bytes == null ? 0 : bytes.remaining();
+        return true;
     }
 
     /** Returns the items from an offset on. */
@@ -138,7 +164,7 @@ public final class Page {
         int high = items.size();
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (items.get(middle).record.offset() < offset) {
+            if (items.get(middle).offset < offset) {
                 low = middle + 1;
             } else {
                 high = middle;

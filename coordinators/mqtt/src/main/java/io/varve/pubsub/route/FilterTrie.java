@@ -4,15 +4,59 @@ package io.varve.pubsub.route;
 import io.varve.proto.MqttFilters;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** An index from topic filters to values, with one node per level. <i>Not thread-safe.</i> */
 public final class FilterTrie<V> {
+    /** Most nodes have one child or one value, so their collections stay immutable and small until a second one arrives. */
     private static final class Node<V> {
-        final Map<String, Node<V>> children = new HashMap<>(2);
-        final Set<V> values = new LinkedHashSet<>(2);
+        Map<String, Node<V>> children = Map.of();
+        Set<V> values = Set.of();
+
+        Node<V> child(String level) {
+            Node<V> child = children.get(level);
+            if (child == null) {
+                child = new Node<>();
+                if (children.isEmpty()) {
+                    children = Map.of(level, child);
+                } else {
+                    children = children.size() == 1 ? new HashMap<>(children) : children;
+                    children.put(level, child);
+                }
+            }
+            return child;
+        }
+
+        void add(V value) {
+            if (values.isEmpty()) {
+                values = Set.of(value);
+            } else {
+                values = values.size() == 1 ? new LinkedHashSet<>(values) : values;
+                values.add(value);
+            }
+        }
+
+        void remove(V value) {
+            if (values.size() > 1) {
+                values.remove(value);
+            } else if (values.contains(value)) {
+                values = Set.of();
+            }
+        }
+
+        void prune(String level, Node<V> child) {
+            if (!child.values.isEmpty() || !child.children.isEmpty()) {
+                return;
+            }
+            if (children.size() > 1) {
+                children.remove(level);
+            } else {
+                children = Map.of();
+            }
+        }
     }
 
     private final Node<V> root = new Node<>();
@@ -20,9 +64,9 @@ public final class FilterTrie<V> {
     public void add(String filter, V value) {
         Node<V> node = root;
         for (String level : MqttFilters.levels(filter)) {
-            node = node.children.computeIfAbsent(level, unused -> new Node<>());
+            node = node.child(level);
         }
-        node.values.add(value);
+        node.add(value);
     }
 
     public void remove(String filter, V value) {
@@ -31,15 +75,26 @@ public final class FilterTrie<V> {
 
     private void remove(Node<V> node, String[] levels, int depth, V value) {
         if (depth == levels.length) {
-            node.values.remove(value);
+            node.remove(value);
             return;
         }
         Node<V> child = node.children.get(levels[depth]);
         if (child != null) {
             remove(child, levels, depth + 1, value);
-            if (child.values.isEmpty() && child.children.isEmpty()) {
-                node.children.remove(levels[depth]);
-            }
+            node.prune(levels[depth], child);
+        }
+    }
+
+    /** Removes a value from all filters, in time proportional to the whole trie. */
+    public void removeAll(V value) {
+        removeAll(root, value);
+    }
+
+    private void removeAll(Node<V> node, V value) {
+        node.remove(value);
+        for (Map.Entry<String, Node<V>> child : List.copyOf(node.children.entrySet())) {
+            removeAll(child.getValue(), value);
+            node.prune(child.getKey(), child.getValue());
         }
     }
 
@@ -47,29 +102,37 @@ public final class FilterTrie<V> {
         return root.children.isEmpty();
     }
 
-    /** Returns the values of all filters that match a name, which is given as its levels. */
-    public Set<V> match(String[] levels) {
-        Set<V> found = new LinkedHashSet<>();
-        collect(root, levels, 0, found);
-        return found;
+    /** Returns the values of all filters that match a name. The caller must not change the set, which is valid until the trie changes. */
+    public Set<V> match(String name) {
+        return match(root, name, 0);
     }
 
-    private void collect(@Nullable Node<V> node, String[] levels, int depth, Set<V> found) {
+    /** @param from the start of a level of the name; beyond its length when no level is left */
+    private Set<V> match(@Nullable Node<V> node, String name, int from) {
         if (node == null) {
-            return;
+            return Set.of();
         }
-        boolean wildcards = depth > 0 || !levels[0].startsWith("$");
-        Node<V> rest = node.children.get("#");
-        if (wildcards && rest != null) {
-            found.addAll(rest.values);
+        boolean wildcards = from > 0 || !name.startsWith("$");
+        Node<V> rest = wildcards ? node.children.get("#") : null;
+        Set<V> found = rest == null ? Set.of() : rest.values;
+        if (from > name.length()) {
+            return union(found, node.values);
         }
-        if (depth == levels.length) {
-            found.addAll(node.values);
-            return;
+        if (node.children.size() == (rest == null ? 0 : 1)) {
+            return found;
         }
-        collect(node.children.get(levels[depth]), levels, depth + 1, found);
-        if (wildcards) {
-            collect(node.children.get("+"), levels, depth + 1, found);
+        int slash = name.indexOf('/', from);
+        int end = slash < 0 ? name.length() : slash;
+        found = union(found, match(node.children.get(name.substring(from, end)), name, end + 1));
+        return wildcards ? union(found, match(node.children.get("+"), name, end + 1)) : found;
+    }
+
+    private Set<V> union(Set<V> first, Set<V> second) {
+        if (first.isEmpty() || second.isEmpty()) {
+            return first.isEmpty() ? second : first;
         }
+        Set<V> both = new LinkedHashSet<>(first);
+        both.addAll(second);
+        return both;
     }
 }

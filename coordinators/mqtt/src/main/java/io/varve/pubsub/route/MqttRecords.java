@@ -8,6 +8,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.proto.v1.MqttUserProperty;
+import io.varve.record.KeyCursor;
 import io.varve.record.LogRecord;
 import io.varve.record.RecordHeader;
 import java.nio.ByteBuffer;
@@ -32,6 +33,11 @@ public final class MqttRecords {
     private static final String CONTENT_TYPE = "mqtt.content-type";
     private static final String RESPONSE_TOPIC = "mqtt.response-topic";
     private static final String CORRELATION = "mqtt.correlation";
+    private static final byte[] ID_BYTES = ID.getBytes(UTF_8);
+    private static final byte[] TOPIC_BYTES = TOPIC.getBytes(UTF_8);
+    private static final byte[] RETAIN_BYTES = RETAIN.getBytes(UTF_8);
+    private static final List<RecordHeader> QOS_HEADERS =
+            List.of(RecordHeader.of(QOS, "0"), RecordHeader.of(QOS, "1"), RecordHeader.of(QOS, "2"));
     private static final long EXPIRY_SECONDS_MAX = 0xFFFF_FFFFL;
     private static final int STRING_BYTES_MAX = 65_535;
 
@@ -45,7 +51,7 @@ public final class MqttRecords {
      */
     public static List<RecordHeader> headers(MqttMessage message, String key, @Nullable String id) {
         List<RecordHeader> headers = new ArrayList<>();
-        headers.add(RecordHeader.of(QOS, Integer.toString(message.getQos())));
+        headers.add(QOS_HEADERS.get(message.getQos()));
         headers.add(RecordHeader.of(CLIENT, message.getClientId()));
         if (!key.equals(message.getTopic())) {
             headers.add(RecordHeader.of(TOPIC, message.getTopic()));
@@ -84,9 +90,9 @@ public final class MqttRecords {
      *
      * @param outward the outward routes of the record's topic
      */
-    public static @Nullable String nameOf(LogRecord record, int partition, List<Route> outward) {
-        String named = header(record, TOPIC);
-        String key = named == null ? text(record.key()) : null;
+    public static @Nullable String nameOf(KeyCursor record, int partition, List<Route> outward) {
+        String named = header(record, TOPIC_BYTES);
+        String key = named == null ? text(record.memory(), record.keyAt(), record.keyLength()) : null;
         for (Route route : outward) {
             String name = named != null ? named : route.nameOf(key);
             if (name != null
@@ -146,6 +152,22 @@ public final class MqttRecords {
         }
     }
 
+    /** Returns whether the record has the header that can ask for its message to be retained. */
+    public static boolean mayBeRetained(KeyCursor record) {
+        return record.findHeader(RETAIN_BYTES);
+    }
+
+    /** Returns the value of the header {@link #ID}, or null if the record has none. */
+    public static @Nullable String idOf(KeyCursor record) {
+        return header(record, ID_BYTES);
+    }
+
+    private static @Nullable String header(KeyCursor record, byte[] name) {
+        return record.findHeader(name)
+                ? text(record.memory(), record.headerValueAt(), record.headerValueLength())
+                : null;
+    }
+
     /** Returns the text of the first header with this name, or null if there is none or its value is not valid. */
     public static @Nullable String header(LogRecord record, String name) {
         for (RecordHeader header : record.headers()) {
@@ -156,17 +178,22 @@ public final class MqttRecords {
         return null;
     }
 
-    /** Returns null unless the bytes are a valid MQTT string. */
     private static @Nullable String text(@Nullable ByteBuffer bytes) {
-        if (bytes == null || bytes.remaining() > STRING_BYTES_MAX) {
+        return bytes == null ? null : text(bytes, bytes.position(), bytes.remaining());
+    }
+
+    /** Returns null unless the bytes are a valid MQTT string. */
+    private static @Nullable String text(ByteBuffer memory, int at, int length) {
+        if (length < 0 || length > STRING_BYTES_MAX) {
             return null;
         }
-        ByteString wrapped = UnsafeByteOperations.unsafeWrap(bytes.duplicate());
-        if (!wrapped.isValidUtf8()) {
-            return null;
-        }
-        String text = wrapped.toStringUtf8();
-        return text.indexOf(0) < 0 ? text : null;
+        byte[] bytes = new byte[length];
+        memory.get(at, bytes);
+        String text = new String(bytes, UTF_8);
+        // The decoder replaces malformed input by U+FFFD, so only a text with that character needs the exact check.
+        boolean isUtf8 = text.indexOf(0xFFFD) < 0
+                || UnsafeByteOperations.unsafeWrap(bytes).isValidUtf8();
+        return isUtf8 && text.indexOf(0) < 0 ? text : null;
     }
 
     private static OptionalLong number(String text, long max) {

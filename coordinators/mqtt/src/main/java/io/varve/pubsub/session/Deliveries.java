@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
 
-import io.varve.proto.MqttFilters;
 import io.varve.proto.v1.MqttMessage;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -29,7 +28,7 @@ final class Deliveries {
     /** Matches a record of a feed. */
     void offer(Ref ref, MqttMessage message) {
         boolean kept = false;
-        for (Session session : shard.registrations.sessions.match(MqttFilters.levels(message.getTopic()))) {
+        for (Session session : shard.registrations.sessions.match(message.getTopic())) {
             DeliverableMessage match = new DeliverableMessage(message, session.matching(ref, message));
             Attachment to = session.attachment;
             boolean atMostOnce = match.qos() == 0;

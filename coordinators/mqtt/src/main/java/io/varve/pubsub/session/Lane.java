@@ -142,7 +142,9 @@ final class Lane {
     }
 
     private void append() {
-        BatchBuilder batch = new BatchBuilder(BatchCodec.NONE, shard.host.logs().maxBatchBytes(partition.topicId()));
+        BatchBuilder batch =
+                new BatchBuilder(BatchCodec.NONE, shard.host.logs().maxBatchBytes(partition.topicId()), (int) Math.min(
+                        BATCH_BYTES, queue.size() * (queue.element().message().getSerializedSize() + 96L)));
         List<Item> sent = new ArrayList<>();
         while (!queue.isEmpty() && batch.estimatedSizeBytes() < BATCH_BYTES) {
             Item item = queue.element();

@@ -30,7 +30,7 @@ class FiltersTest {
             assertThat(FILTERS.stream().filter(filter -> MqttFilters.matches(filter, name)))
                     .as(name)
                     .containsExactlyElementsOf(expected);
-            assertThat(trie.match(MqttFilters.levels(name))).as(name).containsExactlyInAnyOrderElementsOf(expected);
+            assertThat(trie.match(name)).as(name).containsExactlyInAnyOrderElementsOf(expected);
         }
     }
 
@@ -59,7 +59,7 @@ class FiltersTest {
         FILTERS.forEach(filter -> trie.add(filter, 1));
         trie.add("a/+", 2);
         FILTERS.forEach(filter -> trie.remove(filter, 1));
-        assertThat(trie.match(MqttFilters.levels("a/b"))).containsExactly(2);
+        assertThat(trie.match("a/b")).containsExactly(2);
         trie.remove("a/+", 2);
         assertThat(trie.isEmpty()).isTrue();
     }

@@ -10,6 +10,7 @@ import io.varve.proto.v1.MqttUserProperty;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchReader;
+import io.varve.record.KeyCursor;
 import io.varve.record.LogRecord;
 import io.varve.record.RecordHeader;
 import java.util.List;
@@ -41,16 +42,16 @@ class RoutesTest {
 
     @Test
     void shouldFillTheKeyIntoTheNameFromTheRoutesStartOn() {
-        assertThat(MqttRecords.nameOf(record(10, "42"), 0, List.of(COMMANDS))).isEqualTo("dev/42/cmd");
-        assertThat(MqttRecords.nameOf(record(9, "42"), 0, List.of(COMMANDS))).isNull();
-        assertThat(MqttRecords.nameOf(record(0, "42"), 1, List.of(COMMANDS))).isEqualTo("dev/42/cmd");
+        assertThat(nameOf(record(10, "42"), 0, List.of(COMMANDS))).isEqualTo("dev/42/cmd");
+        assertThat(nameOf(record(9, "42"), 0, List.of(COMMANDS))).isNull();
+        assertThat(nameOf(record(0, "42"), 1, List.of(COMMANDS))).isEqualTo("dev/42/cmd");
     }
 
     @Test
     void shouldDeliverNoRecordOutsideItsRoute() {
-        assertThat(MqttRecords.nameOf(record(10, "4/2"), 0, List.of(COMMANDS))).isNull();
-        assertThat(MqttRecords.nameOf(record(10, "+"), 0, List.of(COMMANDS))).isNull();
-        assertThat(MqttRecords.nameOf(record(10, "42", RecordHeader.of("mqtt.topic", "alarm")), 0, List.of(COMMANDS)))
+        assertThat(nameOf(record(10, "4/2"), 0, List.of(COMMANDS))).isNull();
+        assertThat(nameOf(record(10, "+"), 0, List.of(COMMANDS))).isNull();
+        assertThat(nameOf(record(10, "42", RecordHeader.of("mqtt.topic", "alarm")), 0, List.of(COMMANDS)))
                 .isNull();
     }
 
@@ -80,7 +81,7 @@ class RoutesTest {
                 MqttRecords.headers(message, "42", "id-1"));
         LogRecord stored = BatchReader.of(batch.build(), 4096).next();
 
-        assertThat(MqttRecords.messageOf(stored, MqttRecords.nameOf(stored, 0, List.of(DEFAULT))))
+        assertThat(MqttRecords.messageOf(stored, nameOf(stored, 0, List.of(DEFAULT))))
                 .isEqualTo(message);
         assertThat(MqttRecords.header(stored, MqttRecords.ID)).isEqualTo("id-1");
     }
@@ -113,5 +114,13 @@ class RoutesTest {
 
     private static LogRecord record(long offset, String key, RecordHeader... headers) {
         return new LogRecord(offset, 0, UTF_8.encode(key), null, List.of(headers));
+    }
+
+    private static String nameOf(LogRecord record, int partition, List<Route> outward) {
+        BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, 1 << 20);
+        builder.tryAppend(record.timestampMs(), record.key(), record.value(), record.headers());
+        KeyCursor cursor = KeyCursor.of(builder.build().putLong(0, record.offset()), 0, 1 << 20);
+        cursor.next();
+        return MqttRecords.nameOf(cursor, partition, outward);
     }
 }

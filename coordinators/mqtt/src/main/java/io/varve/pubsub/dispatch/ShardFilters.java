@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.pubsub.dispatch;
+
+import io.varve.proto.internal.v1.FilterChange;
+import io.varve.proto.internal.v1.ReadMessages;
+import io.varve.pubsub.link.Origin;
+import io.varve.pubsub.route.FilterTrie;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** A dispatcher's copy of the filters of all shards. They share one trie, so a record is matched once for all of them. <i>Confined to the loop.</i> */
+final class ShardFilters {
+    private static final class Registration {
+        final Origin origin;
+        final long id;
+        long sequence;
+        int filters;
+
+        Registration(Origin origin, long id) {
+            this.origin = origin;
+            this.id = id;
+        }
+    }
+
+    private final Map<Integer, Registration> registrations = new HashMap<>();
+    private final FilterTrie<Integer> shards = new FilterTrie<>();
+    private long version;
+
+    /** Applies a change unless an earlier one was lost. The shard's next read then finds the registration outdated (M7). */
+    void change(Origin origin, FilterChange change) {
+        int shard = change.getShard();
+        if (change.getSequence() == 1) {
+            if (hasFilters(shard)) {
+                shards.removeAll(shard);
+            }
+            registrations.put(shard, new Registration(origin, change.getRegistration()));
+        }
+        Registration known = registration(shard, origin, change.getRegistration());
+        if (known != null && change.getSequence() == known.sequence + 1) {
+            version++;
+            known.sequence++;
+            known.filters += change.getAddedCount() - change.getRemovedCount();
+            change.getRemovedList().forEach(filter -> shards.remove(filter, shard));
+            change.getAddedList().forEach(filter -> shards.add(filter, shard));
+        }
+    }
+
+    /** M7: returns whether the copy has every change that the read depends on. */
+    boolean isCurrent(int shard, Origin origin, ReadMessages read) {
+        Registration known = registration(shard, origin, read.getRegistration());
+        return known != null && known.sequence >= read.getRegistrationSequence();
+    }
+
+    private @Nullable Registration registration(int shard, Origin origin, long id) {
+        Registration known = registrations.get(shard);
+        return known != null && known.id == id && known.origin.equals(origin) ? known : null;
+    }
+
+    boolean hasFilters(int shard) {
+        Registration known = registrations.get(shard);
+        return known != null && known.filters > 0;
+    }
+
+    boolean matches(int shard, Page.Item item) {
+        if (item.filtersVersion != version) {
+            item.filtersVersion = version;
+            item.shards = shards.match(item.name);
+        }
+        return item.shards.contains(shard);
+    }
+}
