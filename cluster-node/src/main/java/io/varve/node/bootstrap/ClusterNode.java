@@ -62,7 +62,7 @@ public final class ClusterNode implements AutoCloseable {
         var addresses = new AddressesStep(config);
         var threads = new ThreadsStep(config, tasks);
         this.disk = diskWatch(threads);
-var calls = new CallMetrics(metrics.registry());
+        var calls = new CallMetrics(metrics.registry());
         var data = new DataDirectoryStep(config, new TimedFiles(files, metrics.times()::flushed));
 
         var peers = new PeerListenerStep(config, addresses, threads, certificate);
@@ -122,9 +122,16 @@ var calls = new CallMetrics(metrics.registry());
                 step -> health.report(COMPONENT, "STARTING", "the node is starting: " + step));
     }
 
-    private DiskWatch diskWatch(ThreadsStep threads) { return new DiskWatch(config.disk(), config.identity().id(), config.storage().directory(), health, why -> threads.loops().diskFull(why.orElse(null))); }
+    private DiskWatch diskWatch(ThreadsStep threads) {
+        return new DiskWatch(
+                config.disk(),
+                config.identity().id(),
+                config.storage().directory(),
+                health,
+                why -> threads.loops().diskFull(why.orElse(null)));
+    }
 
-/** A node that is not started. */
+    /** A node that is not started. */
     public static ClusterNode of(LoadedConfig loaded) {
         return new ClusterNode(loaded, new RealFiles());
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.node.metrics.MqttGauges;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.coordinator.PartitionCoordinatorLog;
 import io.varve.broker.data.AppendGate;
@@ -11,12 +10,12 @@ import io.varve.broker.mqtt.PartitionLogs;
 import io.varve.loop.BoundedPool;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.node.metrics.MqttGauges;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.peer.GrpcMqttNetwork;
 import io.varve.node.peer.MqttLinkGrpcService;
 import io.varve.node.peer.PeerChannels;
 import io.varve.pubsub.MqttNode;
-import io.varve.pubsub.link.MqttObserver;
 import java.security.SecureRandom;
 import java.util.Objects;
 import java.util.UUID;
@@ -72,7 +71,8 @@ final class MqttStep implements NodeStep {
                         PooledByteBufAllocator.DEFAULT,
                         System::nanoTime,
                         PartitionCoordinatorLog.WINDOW_BYTES));
-        metrics.collect(new MqttGauges(cores::status, base.config().mqtt())); base.peers().listener().add(new MqttLinkGrpcService(cores::receive, cores.runtime()::execute));
+        metrics.collect(new MqttGauges(cores::status, base.config().mqtt()));
+        base.peers().listener().add(new MqttLinkGrpcService(cores::receive, cores.runtime()::execute));
     }
 
     private int maxBatchBytes(UUID topicId) {
