@@ -58,6 +58,14 @@ final class MqttKeys {
                     "The number of sessions, connected or not, at which this node stops creating new ones. It still"
                             + " takes over the sessions of a node that fails. Raise it together with the heap.")
             .withDefaultNote(perHeap(CORES.sessions()));
+    private static final SettingKey<Long> SESSION_BYTES = bytes(
+                    "mqtt.max.session.bytes",
+                    Math.min(64 * 1024 * MIB, scaled(CORES.sessionBytes(), HEAP_BYTES)),
+                    MIB,
+                    64 * 1024 * MIB,
+                    "The heap for the subscriptions and wills of this node's sessions, about 1 KiB for each. Further ones"
+                            + " are refused. Raise it together with the heap.")
+            .withDefaultNote(perHeap(CORES.sessionBytes() / MIB + " MiB"));
     private static final SettingKey<Integer> SUBSCRIPTIONS = whole(
             "mqtt.max.subscriptions",
             CORES.subscriptionsPerSession(),
@@ -126,6 +134,7 @@ final class MqttKeys {
             STATE_PARTITIONS,
             CONNECTIONS,
             SESSIONS,
+            SESSION_BYTES,
             SESSION_EXPIRY,
             SUBSCRIPTIONS,
             RETAINED_MESSAGES,
@@ -158,7 +167,8 @@ final class MqttKeys {
                 values.take(RETAINED_BYTES),
                 scaled(CORES.pendingOffsets(), HEAP_BYTES),
                 CORES.cacheBytes(),
-                CORES.appendBytes());
+                CORES.appendBytes(),
+                values.take(SESSION_BYTES));
         return new MqttSettings(values.take(STATE_PARTITIONS), devices, cores);
     }
 

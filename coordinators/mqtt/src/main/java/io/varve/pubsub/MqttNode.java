@@ -72,7 +72,10 @@ public final class MqttNode implements AutoCloseable {
         runtime = new Coordinator<>(
                 new CoordinatorTopic(STATE_TOPIC, 1, "mqtt"),
                 (shard, timers) -> new Shard(shard, host),
-                loops,
+                (name, endOfTurn, unused) -> loops.open(name, endOfTurn, cause -> {
+                    onFailure.accept("an event of the MQTT loop", cause);
+                    List.copyOf(shards.values()).forEach(shard -> reload(shard, String.valueOf(cause)));
+                }),
                 this::endTurn,
                 isolation -> {},
                 onFailure);
@@ -180,6 +183,12 @@ public final class MqttNode implements AutoCloseable {
         }
     }
 
+    /** Drops a state that can no longer be trusted. The connections stay, and attach themselves to the reloaded shard (M12). */
+    private void reload(Shard shard, String why) {
+        shard.end();
+        runtime.reload(shard.number(), why);
+    }
+
     private void tick() {
         runtime.loop().schedule(TICK_NANOS, this::tick);
         cores.calls().tick();
@@ -241,8 +250,7 @@ public final class MqttNode implements AutoCloseable {
             }
             Reply<Done> reply = Reply.of(done -> committed.run(), error -> {
                 if (shards.get(shard.number()) == shard) { // Nothing may be written behind a failed write (M6).
-                    shard.end();
-                    runtime.reload(shard.number(), error.getMessage());
+                    reload(shard, error.getMessage());
                 }
             });
             runtime.writeNow(

@@ -12,6 +12,9 @@ import java.util.Map;
 
 /** Appends the batches of shards, and searches the log for messages whose append had an unknown outcome. <i>Confined to the loop.</i> */
 final class Appends {
+    /** A longer search takes several requests, because each must end within its time-out. */
+    private static final int SEARCH_PAGES = 64;
+
     private record LaneKey(int shard, DataPartition partition) {}
 
     private static final class Fence {
@@ -56,6 +59,7 @@ final class Appends {
                     request,
                     request.getPosition().getOffset(),
                     positions.logEndOffset(),
+                    SEARCH_PAGES,
                     LinkResponse.newBuilder(),
                     responder);
         } else if (request.getBatch().isEmpty()) {
@@ -95,7 +99,12 @@ final class Appends {
 
     /** M8: reads up to the log end offset as of the request, so it waits until every earlier append is committed. */
     private void search(
-            AppendMessages request, long offset, long endOffset, LinkResponse.Builder found, Responder responder) {
+            AppendMessages request,
+            long offset,
+            long endOffset,
+            int pagesLeft,
+            LinkResponse.Builder found,
+            Responder responder) {
         DataPartition partition = DataPartition.of(request.getPosition());
         DataLogs.Positions positions = logs.positions(partition, request.getLeaderEpoch());
         if (positions == null) {
@@ -103,8 +112,12 @@ final class Appends {
             return;
         }
         long from = Math.max(offset, positions.logStartOffset());
-        if (from >= endOffset) {
+        if (from >= endOffset || found.getFoundIdsCount() == request.getSearchIdsCount()) {
             responder.ok(found.setOffset(positions.highWatermark()));
+            return;
+        }
+        if (pagesLeft == 0) {
+            responder.ok(found.setOffset(positions.highWatermark()).setSearchOffset(from));
             return;
         }
         logs.read(
@@ -121,7 +134,7 @@ final class Appends {
                     request.getSearchIdsList().stream()
                             .filter(page.ids::contains)
                             .forEach(found::addFoundIds);
-                    search(request, page.endOffset, endOffset, found, responder);
+                    search(request, page.endOffset, endOffset, pagesLeft - 1, found, responder);
                 }));
     }
 }

@@ -11,6 +11,7 @@ package io.varve.pubsub.link;
  * @param pendingOffsets the most matches that all sessions keep as offsets, beyond 32 each; later ones are found by a scan
  * @param cacheBytes the size of each of two caches: of parsed records at the dispatcher, and of payloads at the sessions
  * @param appendBytes the most that may wait to be appended; further publishes are refused
+ * @param sessionBytes the heap for subscriptions and wills; beyond it, further ones are refused
  */
 public record MqttLimits(
         int sessions,
@@ -19,8 +20,9 @@ public record MqttLimits(
         long retainedBytes,
         long pendingOffsets,
         long cacheBytes,
-        long appendBytes) {
+        long appendBytes,
+        long sessionBytes) {
     /** The limits for a heap of 256 MiB. */
     public static final MqttLimits DEFAULT =
-            new MqttLimits(50_000, 100, 100_000, 32 << 20, 500_000, 16 << 20, 64 << 20);
+            new MqttLimits(50_000, 100, 100_000, 32 << 20, 500_000, 16 << 20, 64 << 20, 48 << 20);
 }

@@ -19,6 +19,9 @@ final class Connections {
     /** M12: a connection without a channel is lost after this time. */
     private static final long GRACE_MILLIS = 10_000;
 
+    /** A client with a will up to this size can return to its session on a full node, such as one that has inherited shards. */
+    private static final int RETURNING_WILL_BYTES = 1024;
+
     private final Shard shard;
     private final Map<Session, Long> detached = new LinkedHashMap<>(); // in the order of their deadlines
     private final TreeSet<Session> byDeadline =
@@ -66,6 +69,15 @@ final class Connections {
                     ReasonCodes.QUOTA_EXCEEDED,
                     "the coordinator has reached its limit of "
                             + shard.cores.limits().sessions() + " sessions");
+            return;
+        } else if (attach.hasWill()
+                && HeapSizes.of(attach.getWill()) > (before == null ? 0 : RETURNING_WILL_BYTES)
+                && shard.isFull()) {
+            refuse(
+                    attachment,
+                    ReasonCodes.QUOTA_EXCEEDED,
+                    "the coordinator's subscriptions and wills have reached mqtt.max.session.bytes, which is "
+                            + shard.cores.limits().sessionBytes());
             return;
         } else {
             connect(session, id, attach);
@@ -209,6 +221,7 @@ final class Connections {
     void update(Session session, @Nullable StoredConnection next) {
         byDeadline.remove(session);
         session.connection = next;
+        shard.recount(session);
         session.deadlineMillis = Long.MAX_VALUE;
         if (next != null && !next.hasConnection() && !next.getGroup()) {
             long seconds = next.hasWill()

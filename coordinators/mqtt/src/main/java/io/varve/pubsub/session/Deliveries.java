@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends matches to connected clients, within their windows (M10), and handles their acknowledgements. */
 final class Deliveries {
-    private static final int WINDOW_MESSAGES = 64;
+    private static final int WINDOW_MESSAGES = 1024;
     private static final int WINDOW_BYTES = 1 << 20;
     private static final int UNWRITTEN_BYTES_MAX = 256 << 10;
     private static final int PACKET_ID_MAX = 65_535;

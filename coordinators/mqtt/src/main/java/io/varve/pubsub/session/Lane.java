@@ -67,7 +67,8 @@ final class Lane {
     /** Passes a lower bound of the next record's offset to the consumer, at once if one is known. */
     void withOffset(LongConsumer consumer) {
         if (offset >= 0) {
-            consumer.accept(offset);
+            Feed feed = shard.feeds.of(partition); // It is far ahead if this lane has been idle.
+            consumer.accept(feed == null ? offset : Math.max(offset, feed.position));
         } else {
             waitingForOffset.add(consumer);
         }
@@ -135,7 +136,12 @@ final class Lane {
                         Set<String> found = new HashSet<>(response.getFoundIdsList());
                         for (Intent intent : searched) {
                             intent.appended |= found.contains(intent.id);
-                            intent.uncertain = false;
+                            intent.uncertain = !intent.appended && response.hasSearchOffset();
+                            if (intent.uncertain
+                                    && response.getSearchOffset()
+                                            > requireNonNull(intent.from).offset()) {
+                                intent.from = new Ref(partition, response.getSearchOffset());
+                            }
                         }
                     }
                 });

@@ -27,6 +27,10 @@ final class Offsets {
                 topic.getOffsetsList().stream().mapToLong(Long::longValue).toArray());
     }
 
+    int size() {
+        return byTopic.values().stream().mapToInt(offsets -> offsets.length).sum();
+    }
+
     long get(DataPartition partition) {
         long[] offsets = byTopic.get(partition.topicId());
         return offsets == null || partition.partition() >= offsets.length ? 0 : offsets[partition.partition()];

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The messages that sessions have yet to send, for all shards of a node. A message that was evicted is fetched from the log. */
 public final class PayloadCache {
-    private static final int ENTRY_BYTES = 400;
+    private static final int ENTRY_BYTES = 100;
 
     private final Map<Ref, MqttMessage> messages = new LinkedHashMap<>();
     private final long maxBytes;
@@ -28,12 +28,14 @@ public final class PayloadCache {
         MqttMessage replaced = messages.remove(ref);
         messages.put(ref, message);
         bytes += sizeOf(message) - (replaced == null ? 0 : sizeOf(replaced));
-        for (Iterator<MqttMessage> oldest = messages.values().iterator(); bytes > maxBytes; oldest.remove()) {
+        for (Iterator<MqttMessage> oldest = messages.values().iterator();
+                bytes > maxBytes && messages.size() > 1;
+                oldest.remove()) {
             bytes -= sizeOf(oldest.next());
         }
     }
 
     private static int sizeOf(MqttMessage message) {
-        return message.getSerializedSize() + ENTRY_BYTES;
+        return HeapSizes.of(message) + ENTRY_BYTES;
     }
 }

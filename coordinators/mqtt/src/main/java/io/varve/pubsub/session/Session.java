@@ -79,6 +79,9 @@ final class Session {
     Group group;
 
     Subscriptions.@Nullable Request subscribing;
+    /** The value of {@link #heapBytes} that the shard's sum contains. */
+    int countedBytes;
+
     int scanTurn;
     int lastPacketId;
     long deadlineMillis = Long.MAX_VALUE; // of the will or the expiry, on the wall clock
@@ -104,6 +107,16 @@ final class Session {
     /** A member gets the messages of a shared subscription from its group, and does not match them itself. */
     boolean matchesItself(Subscription subscription) {
         return group != null || !MqttFilters.isShared(subscription.options().getFilter());
+    }
+
+    /** Estimates the heap of the will and the subscriptions, whose filters are also in the tries of the shard and of a dispatcher. */
+    int heapBytes() {
+        int bytes = connection != null && connection.hasWill() ? HeapSizes.of(connection.getWill()) : 0;
+        for (Subscription one : subscriptions.values()) {
+            bytes += HeapSizes.ofFilter(one.options().getFilter())
+                    + Long.BYTES * one.starts().size();
+        }
+        return bytes;
     }
 
     /** Returns the subscriptions that a record matches. */

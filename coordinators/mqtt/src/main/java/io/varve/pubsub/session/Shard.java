@@ -62,6 +62,7 @@ public final class Shard implements StateMachine {
 
     long appendBytes;
     long pendingOffsets;
+    private long sessionBytes;
     private boolean active;
 
     public Shard(int number, ShardHost host) {
@@ -235,6 +236,18 @@ public final class Shard implements StateMachine {
                 feeds.all().stream().mapToLong(feed -> feed.lagMillis).max().orElse(0);
         return new MqttStatus(
                 number, sessions.size(), subscribed, registrations.count(), retained.count(), backlog, lagMillis);
+    }
+
+    /** Updates the shard's sum after a session's will or subscriptions have changed. */
+    void recount(Session session) {
+        int bytes = session.heapBytes();
+        sessionBytes += bytes - session.countedBytes;
+        session.countedBytes = bytes;
+    }
+
+    /** M11: returns whether the node's subscriptions and wills have used up their heap. */
+    boolean isFull() {
+        return nodeSum(one -> one.sessionBytes) >= cores.limits().sessionBytes();
     }
 
     long nodeSum(ToLongFunction<Shard> quantity) {

@@ -60,7 +60,8 @@ final class Subscriptions {
             if (shard.cores.view().routes().isInwardOnly(next.filter())) {
                 request.reasons.add(ReasonCodes.UNSPECIFIED_ERROR);
             } else if (before == null
-                    && session.subscriptions.size() >= shard.cores.limits().subscriptionsPerSession()) {
+                    && (session.subscriptions.size() >= shard.cores.limits().subscriptionsPerSession()
+                            || shard.isFull())) {
                 request.reasons.add(ReasonCodes.QUOTA_EXCEEDED);
             } else {
                 request.add(next, before == null, sources);
@@ -112,7 +113,8 @@ final class Subscriptions {
         return true;
     }
 
-    private static void changed(Session session) {
+    private void changed(Session session) {
+        shard.recount(session);
         session.generation++;
         session.subscriptionsChanged = true;
     }
