@@ -12,6 +12,7 @@ import io.varve.broker.data.RecordDeletions;
 import io.varve.broker.diagnostics.Diagnostics;
 import io.varve.broker.group.GroupOperations;
 import io.varve.broker.group.LocalGroups;
+import io.varve.broker.mqtt.admin.MqttAdmin;
 import io.varve.broker.queue.NodeQueues;
 import io.varve.broker.queue.QueueOperations;
 import io.varve.broker.queue.admin.QueueAdmin;
@@ -39,7 +40,8 @@ public record Broker(
         Coordinators coordinators,
         Diagnostics diagnostics) {
     /** The operations that coordinators serve. */
-    public record Coordinators(GroupOperations groups, TransactionOperations transactions, QueueOperations queues) {}
+    public record Coordinators(
+            GroupOperations groups, TransactionOperations transactions, QueueOperations queues, MqttAdmin mqtt) {}
 
     public GroupOperations groups() {
         return coordinators.groups();
@@ -53,6 +55,10 @@ public record Broker(
         return coordinators.queues();
     }
 
+    public MqttAdmin mqtt() {
+        return coordinators.mqtt();
+    }
+
     /** Assembles the control side around the data plane. Closing {@link #watchers} stops the one thread that this starts. */
     public static Broker create(
             AdminContext context,
@@ -64,6 +70,7 @@ public record Broker(
             InternalTopicCreator offsetsTopic,
             TransactionOperations transactions,
             NodeQueues queues,
+            MqttAdmin mqtt,
             TaskWatch tasks) {
         var groups = new GroupOperations(
                 localGroups, offsetsTopic, context.peers(), partitions, data.queries(), context.calls());
@@ -83,7 +90,7 @@ public record Broker(
                 data,
                 admin,
                 watchers,
-                new Coordinators(groups, transactions, new QueueOperations(queues, queueAdmin)),
+                new Coordinators(groups, transactions, new QueueOperations(queues, queueAdmin), mqtt),
                 new Diagnostics(context, groups, transactions, queueAdmin, data.queries()));
     }
 

@@ -9,6 +9,7 @@ import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.group.LocalGroups;
 import io.varve.broker.inspection.LocalNodeState;
+import io.varve.broker.mqtt.admin.MqttAdmin;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.grpc.PublicServices;
 import io.varve.metadata.image.MetadataImage;
@@ -93,6 +94,7 @@ final class ServicesStep implements NodeStep {
                 offsetsTopic,
                 transactions.operations(offsetsTopic),
                 partitions.queues().connect(data, lookup, peers),
+                new MqttAdmin(context, data, partitions.mqtt().node().cores()::ask),
                 base.threads().tasks());
         changes.listen(broker::imageChanged);
         partitions.queues().serve(broker);

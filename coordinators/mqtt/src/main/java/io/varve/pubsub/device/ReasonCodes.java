@@ -15,6 +15,7 @@ public final class ReasonCodes {
     public static final int TOPIC_NAME_INVALID = 0x90;
     public static final int PACKET_ID_NOT_FOUND = 0x92;
     public static final int QUOTA_EXCEEDED = 0x97;
+    public static final int ADMINISTRATIVE_ACTION = 0x98;
 
     private ReasonCodes() {}
 }

@@ -19,8 +19,10 @@ import io.varve.pubsub.link.MqttLimits;
 import io.varve.pubsub.link.MqttObserver;
 import io.varve.pubsub.link.Responder;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +33,7 @@ final class RetainedMessages {
     private static final int PAGE_MESSAGES = 64;
     private static final int NAMES_EXAMINED_MAX = 20_000;
 
-    private record Query(ReadRetained request, Responder responder, long deadlineMillis) {}
+    private record Query(Offsets ends, Runnable answer, Responder responder, long deadlineMillis) {}
 
     long bytes;
     private final Shard shard;
@@ -46,6 +48,25 @@ final class RetainedMessages {
 
     int count() {
         return messages.size();
+    }
+
+    NavigableMap<String, LoggedMessage> byName() {
+        return Collections.unmodifiableNavigableMap(messages);
+    }
+
+    /** Returns the text with which all names begin that match a filter. */
+    static String prefixOf(String filter) {
+        return filter.replaceFirst("(?s)/?[+#].*", "");
+    }
+
+    /** Returns whether the name had a message. The next checkpoint stores the deletion. */
+    boolean delete(String name) {
+        if (!messages.containsKey(name)) {
+            return false;
+        }
+        load(name, null);
+        changed.add(name);
+        return true;
     }
 
     void load(String name, @Nullable LoggedMessage message) {
@@ -79,8 +100,7 @@ final class RetainedMessages {
             for (LoggedMessage expired : messages.values().stream()
                     .filter(one -> shard.isExpired(one.getMessage()))
                     .toList()) {
-                load(expired.getMessage().getTopic(), null);
-                changed.add(expired.getMessage().getTopic());
+                delete(expired.getMessage().getTopic());
             }
         }
         List<Entry> entries = new ArrayList<>();
@@ -95,19 +115,24 @@ final class RetainedMessages {
     }
 
     void query(ReadRetained request, Responder responder) {
-        waiting.add(new Query(request, responder, shard.cores.steadyMillis() + Calls.PARK_MILLIS));
+        Offsets ends = Offsets.of(request.getCursor().getEndsList());
+        whenReached(ends, responder, () -> responder.ok(page(request, ends)));
+    }
+
+    /** Runs a task when the feeds have reached these offsets, or fails the request if that takes too long. */
+    void whenReached(Offsets ends, Responder responder, Runnable answer) {
+        waiting.add(new Query(ends, answer, responder, shard.cores.steadyMillis() + Calls.PARK_MILLIS));
     }
 
     void endTurn() {
         waiting.removeIf(query -> {
-            Offsets ends = Offsets.of(query.request().getCursor().getEndsList());
             if (shard.feeds.all().stream()
-                    .filter(feed -> !feed.reach(ends.get(feed.partition)))
+                    .filter(feed -> !feed.reach(query.ends().get(feed.partition)))
                     .toList()
                     .isEmpty()) {
-                query.responder().ok(page(query.request(), ends));
+                query.answer().run();
             } else if (shard.cores.steadyMillis() >= query.deadlineMillis()) {
-                query.responder().retry("the shard has not reached the subscription's start");
+                query.responder().retry("the shard has not caught up with the routed topics");
             } else {
                 return false;
             }
@@ -118,7 +143,7 @@ final class RetainedMessages {
     private LinkResponse.Builder page(ReadRetained request, Offsets ends) {
         String filter = request.getCursor().getFilter();
         String after = request.getCursor().getAfter();
-        String prefix = filter.replaceFirst("(?s)/?[+#].*", "");
+        String prefix = prefixOf(filter);
         LinkResponse.Builder page = LinkResponse.newBuilder();
         int size = 0;
         int examined = 0;

@@ -27,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -41,7 +42,7 @@ public final class Shard implements StateMachine {
     final int number;
     final ShardHost host;
     final Cores cores;
-    final Map<String, Session> sessions = new TreeMap<>();
+    final NavigableMap<String, Session> sessions = new TreeMap<>();
     final Map<Origin, ShardChannel> channels = new LinkedHashMap<>();
     final ShardWriter writer = new ShardWriter(this);
     final Connections connections = new Connections(this);
@@ -55,6 +56,7 @@ public final class Shard implements StateMachine {
     final RetainedMessages retained = new RetainedMessages(this);
     final Groups groups = new Groups(this);
     final Memberships memberships = new Memberships(this);
+    final ShardAdmin admin = new ShardAdmin(this);
     int epoch;
 
     /** Distinguishes this load from all others, of all shards. */
@@ -201,6 +203,8 @@ public final class Shard implements StateMachine {
             memberships.verify(request.getShare(), responder);
         } else if (request.hasShare()) {
             groups.handle(request.getShare(), responder);
+        } else if (request.hasAdmin()) {
+            admin.handle(request.getAdmin(), responder);
         } else {
             responder.refuse("this node does not know the request");
         }

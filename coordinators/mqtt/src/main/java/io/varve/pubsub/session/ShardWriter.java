@@ -50,6 +50,12 @@ final class ShardWriter {
         waiting.add(then);
     }
 
+    /** Makes the next group of writes a checkpoint, and runs the task when it has committed. */
+    void checkpoint(Runnable then) {
+        checkpointMillis = shard.cores.steadyMillis() - CHECKPOINT_MILLIS;
+        waiting.add(then);
+    }
+
     void endTurn() {
         boolean checkpoint = shard.cores.steadyMillis() - checkpointMillis >= CHECKPOINT_MILLIS;
         if (writesInFlight > 0 || (!checkpoint && waiting.isEmpty())) {

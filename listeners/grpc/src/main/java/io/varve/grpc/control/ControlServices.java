@@ -16,6 +16,7 @@ import io.varve.broker.admin.RecoveryAdmin;
 import io.varve.broker.admin.SecurityAdmin;
 import io.varve.broker.admin.TopicAdmin;
 import io.varve.broker.group.GroupOperations;
+import io.varve.broker.mqtt.admin.MqttAdmin;
 import io.varve.broker.transaction.TransactionOperations;
 import io.varve.grpc.call.CallContext;
 import io.varve.grpc.call.Replies;
@@ -24,6 +25,7 @@ import io.varve.proto.v1.ClusterServiceGrpc;
 import io.varve.proto.v1.ConfigServiceGrpc;
 import io.varve.proto.v1.GroupServiceGrpc;
 import io.varve.proto.v1.MetadataServiceGrpc;
+import io.varve.proto.v1.MqttServiceGrpc;
 import io.varve.proto.v1.PlacementServiceGrpc;
 import io.varve.proto.v1.QuorumServiceGrpc;
 import io.varve.proto.v1.RecoveryServiceGrpc;
@@ -39,7 +41,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
-/** Binds each method of the admin, metadata, group and transaction services to its operation in the broker. <i>Thread-safe.</i> */
+/** Binds each method of the admin, metadata, group, transaction and MQTT services to its operation in the broker. <i>Thread-safe.</i> */
 public final class ControlServices implements AutoCloseable {
 
     private final Broker broker;
@@ -68,7 +70,8 @@ public final class ControlServices implements AutoCloseable {
                 securityService(),
                 metadataService(),
                 groupService(),
-                transactionService());
+                transactionService(),
+                mqttService());
     }
 
     private BindableService topicService() {
@@ -185,6 +188,20 @@ public final class ControlServices implements AutoCloseable {
                 .async(
                         TransactionServiceGrpc.getAbortHangingTransactionMethod(),
                         transactions::abortHangingTransaction);
+    }
+
+    private BindableService mqttService() {
+        MqttAdmin mqtt = broker.mqtt();
+        return new ServiceBinder(MqttServiceGrpc.getServiceDescriptor(), replies)
+                .async(MqttServiceGrpc.getAddMqttRouteMethod(), mqtt::addRoute)
+                .async(MqttServiceGrpc.getListMqttRoutesMethod(), mqtt::listRoutes)
+                .async(MqttServiceGrpc.getRemoveMqttRouteMethod(), mqtt::removeRoute)
+                .async(MqttServiceGrpc.getListMqttSessionsMethod(), mqtt::listSessions)
+                .async(MqttServiceGrpc.getDescribeMqttSessionMethod(), mqtt::describeSession)
+                .async(MqttServiceGrpc.getDeleteMqttSessionsMethod(), mqtt::deleteSessions)
+                .async(MqttServiceGrpc.getListMqttRetainedMethod(), mqtt::listRetained)
+                .async(MqttServiceGrpc.getDeleteMqttRetainedMethod(), mqtt::deleteRetained)
+                .async(MqttServiceGrpc.getDescribeMqttShardsMethod(), mqtt::describeShards);
     }
 
     private void watch(WatchMetadataRequest request, StreamObserver<WatchMetadataResponse> observer) {

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.mqtt.admin;
+
+import io.varve.broker.admin.AdminContext;
+import io.varve.broker.admin.AdminErrors;
+import io.varve.broker.data.PartitionQueries;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MqttRoute;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.machine.FeatureLevels;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.v1.AddMqttRouteRequest;
+import io.varve.proto.v1.AddMqttRouteResponse;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Isolation;
+import io.varve.proto.v1.ListMqttRoutesResponse;
+import io.varve.proto.v1.MqttDirection;
+import io.varve.proto.v1.MqttRouteListing;
+import io.varve.proto.v1.OffsetQuery;
+import io.varve.proto.v1.OffsetResult;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Outcome;
+import io.varve.proto.v1.RemoveMqttRouteResponse;
+import io.varve.proto.v1.Resource;
+import io.varve.storage.Durability;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/** Adds, lists and removes routes. The metadata machine validates their filters and orders them. <i>Thread-safe.</i> */
+record RouteAdmin(AdminContext context, PartitionQueries offsets) {
+    CompletableFuture<AddMqttRouteResponse> add(Caller caller, AddMqttRouteRequest request) {
+        MqttRoute.Direction direction = direction(request.getDirection());
+        if (request.getTopic().isEmpty()) {
+            throw AdminErrors.invalid("a route needs the name of a topic, but the name is empty");
+        }
+        // Devices need no permission on the topic, so the caller must have those that the route passes on to them.
+        if (direction.inward()) {
+            caller.require(Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC, request.getTopic());
+        }
+        if (direction.outward()) {
+            caller.require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, request.getTopic());
+        }
+        MetadataImage image = context.image().get();
+        FeatureLevels.mqttRefusal(image).ifPresent(refusal -> {
+            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
+        });
+        TopicImage topic = image.topic(request.getTopic())
+                .orElseThrow(() ->
+                        new BrokerException(AdminErrors.unknownPartition(Optional.empty(), request.getTopic(), 0)));
+        if (!request.getForce() && !topic.internal()) { // The machine refuses an internal topic, even with force.
+            requireLossless(topic);
+        }
+        CompletableFuture<List<Long>> starts = direction == MqttRoute.Direction.IN
+                ? CompletableFuture.completedFuture(List.of())
+                : endOffsets(caller, topic);
+        return starts.thenComposeAsync(
+                startOffsets -> {
+                    MqttRoute route =
+                            new MqttRoute(request.getFilter(), topic.id(), topic.name(), direction, startOffsets);
+                    return context.controller()
+                            .by(caller.principal())
+                            .addMqttRoute(route)
+                            .thenApply(added -> AddMqttRouteResponse.newBuilder()
+                                    .setRoute(listing(image, route))
+                                    .build());
+                },
+                context.calls());
+    }
+
+    ListMqttRoutesResponse list() {
+        MetadataImage image = context.image().get();
+        return ListMqttRoutesResponse.newBuilder()
+                .addAllRoutes(image.mqttRoutes().list().stream()
+                        .map(route -> listing(image, route))
+                        .toList())
+                .build();
+    }
+
+    CompletableFuture<RemoveMqttRouteResponse> remove(Caller caller, String filter) {
+        return context.controller()
+                .by(caller.principal())
+                .removeMqttRoute(filter)
+                .thenApply(removed -> RemoveMqttRouteResponse.getDefaultInstance());
+    }
+
+    private static void requireLossless(TopicImage topic) {
+        boolean compacted = TopicConfigCatalog.isCompacted(topic);
+        if (compacted || topic.durability() == Durability.WRITTEN) {
+            String cause = compacted ? "is compacted, so compaction" : "has durability=written, so a power loss";
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_INVALID_CONFIG,
+                    "topic " + topic.name() + " " + cause + " can remove acknowledged messages of QoS 1 and 2",
+                    "choose another topic, or accept this with --force");
+        }
+    }
+
+    /** Returns the last stable offsets, since devices read only committed records (T16). */
+    private CompletableFuture<List<Long>> endOffsets(Caller caller, TopicImage topic) {
+        List<OffsetQuery> queries = IntStream.range(0, topic.partitions().size())
+                .mapToObj(partition -> OffsetQuery.newBuilder()
+                        .setTopic(topic.name())
+                        .setPartition(partition)
+                        .setEnd(true)
+                        .setIsolation(Isolation.ISOLATION_READ_COMMITTED)
+                        .build())
+                .toList();
+        return offsets.find(queries, caller.timeLeft().dividedBy(2))
+                .thenApply(results -> results.stream().map(RouteAdmin::offset).toList());
+    }
+
+    private static long offset(OffsetResult result) {
+        if (result.hasError()) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE,
+                    "a route starts at the end of its topic, and the end of %s-%d is unknown: %s"
+                            .formatted(
+                                    result.getTopic(),
+                                    result.getPartition(),
+                                    result.getError().getMessage()),
+                    "find the cause with varve why " + result.getTopic() + ":" + result.getPartition());
+        }
+        return result.getOffset();
+    }
+
+    private static MqttRoute.Direction direction(MqttDirection direction) {
+        return switch (direction) {
+            case MQTT_DIRECTION_IN -> MqttRoute.Direction.IN;
+            case MQTT_DIRECTION_OUT -> MqttRoute.Direction.OUT;
+            case MQTT_DIRECTION_BOTH, MQTT_DIRECTION_UNSPECIFIED -> MqttRoute.Direction.BOTH;
+            case UNRECOGNIZED ->
+                throw AdminErrors.invalid(
+                        "direction must be MQTT_DIRECTION_IN, MQTT_DIRECTION_OUT or MQTT_DIRECTION_BOTH");
+        };
+    }
+
+    private static MqttRouteListing listing(MetadataImage image, MqttRoute route) {
+        return MqttRouteListing.newBuilder()
+                .setFilter(route.filter())
+                .setTopic(route.topicName())
+                .setDirection(
+                        switch (route.direction()) {
+                            case IN -> MqttDirection.MQTT_DIRECTION_IN;
+                            case OUT -> MqttDirection.MQTT_DIRECTION_OUT;
+                            case BOTH -> MqttDirection.MQTT_DIRECTION_BOTH;
+                        })
+                .setTopicDeleted(image.topic(route.topicId()).isEmpty())
+                .build();
+    }
+}
