@@ -11,21 +11,23 @@ import io.varve.metadata.access.Verifier;
 import io.varve.transport.PasswordKeys;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Checks passwords. A check takes milliseconds by design, so two threads of its own run it, and a correct password is cached briefly under
- * a MAC that only this process can compute. An unknown user costs the same time as a known one. <i>Thread-safe.</i>
+ * Checks passwords. A check takes milliseconds by design, so two threads of its own run it, and a correct password is cached until its user
+ * changes, under a MAC that only this process can compute. Equal concurrent checks share one computation, so a fleet with one user costs
+ * one. An unknown user costs the same time as a known one. <i>Thread-safe.</i>
  */
 public final class Passwords implements AutoCloseable {
 
@@ -33,7 +35,7 @@ public final class Passwords implements AutoCloseable {
     private static final int WAITING_MOST = 1_000;
     private static final int WAITING_OF_AN_ADDRESS = 100;
     private static final int KNOWN_MOST = 10_000;
-    private static final long KNOWN_NANOS = TimeUnit.MINUTES.toNanos(5);
+    private static final int SHARING_MOST = 50_000;
     private static final long FAILURES_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int FAILURES_FREE = 5;
     private static final long SLOW_SECONDS = 1;
@@ -42,21 +44,28 @@ public final class Passwords implements AutoCloseable {
     private final AuditLog audit;
     private final LongSupplier nanos;
     private final ThreadPoolExecutor threads;
-    private final Map<String, Integer> waiting = new ConcurrentHashMap<>(); // for a thread, by address
+    private final Map<String, Integer> waiting = new HashMap<>(); // guarded by this; computations by address
+    private final Map<Attempt, CompletableFuture<Optional<UserImage>>> running = new HashMap<>(); // guarded by this
+    private final Semaphore sharing = new Semaphore(SHARING_MOST);
 
-    private final Map<SecretBytes, Known> known = oldestFirst(); // guarded by this; by the code of name and password
+    private final Map<String, Attempt> known = oldestFirst(); // guarded by this; the last success of each user
     private final Map<ClientPrincipal, Failures> failures = oldestFirst(); // guarded by this
 
-    private record Known(UserImage user, long untilNanos) {}
+    /** @param user as it was when the login arrived, so that no result outlasts a change of the password */
+    private record Attempt(String name, SecretBytes code, Optional<UserImage> user) {}
 
     private record Failures(int count, long sinceNanos) {}
 
     /** @param nanos a monotonic clock */
     public Passwords(Supplier<SecurityImage> image, AuditLog audit, LongSupplier nanos) {
+        this(image, audit, nanos, BoundedPool.of("passwords", THREADS, WAITING_MOST));
+    }
+
+    Passwords(Supplier<SecurityImage> image, AuditLog audit, LongSupplier nanos, ThreadPoolExecutor threads) {
         this.image = image;
         this.audit = audit;
         this.nanos = nanos;
-        this.threads = BoundedPool.of("passwords", THREADS, WAITING_MOST);
+        this.threads = threads;
     }
 
     private static <K, V> Map<K, V> oldestFirst() {
@@ -68,41 +77,59 @@ public final class Passwords implements AutoCloseable {
         };
     }
 
-    /** Returns the user if this password was verified recently, and has not changed since. */
-    private Optional<UserImage> known(String name, String password) {
-        SecretBytes code = code(name, password);
-        Known found;
-        synchronized (this) {
-            found = known.get(code);
-        }
-        return image.get()
-                .user(name)
-                .filter(user ->
-                        found != null && user.equals(found.user()) && found.untilNanos() - nanos.getAsLong() > 0);
-    }
-
     /** Returns the user if the password is correct. Completes on any thread, with {@link RejectedExecutionException} under overload. */
     CompletableFuture<Optional<UserImage>> check(String name, String password, Origin from) {
-        Optional<UserImage> lately = known(name, password);
-        if (lately.isPresent()) {
-            return turn(name, from).thenApply(now -> lately);
-        }
-        CompletableFuture<Optional<UserImage>> verdict;
+        Attempt attempt = new Attempt(name, code(name, password), image.get().user(name));
         try {
-            if (waiting.merge(from.host(), 1, Integer::sum) > WAITING_OF_AN_ADDRESS) {
-                throw new RejectedExecutionException("too many password checks from " + from.host() + " are waiting");
-            }
-            verdict = CompletableFuture.supplyAsync(
-                    () -> known(name, password).or(() -> verify(name, password)), threads);
-        } catch (RejectedExecutionException e) {
-            verdict = CompletableFuture.failedFuture(e);
+            return verdict(attempt, password, from.host())
+                    .thenCompose(user -> (user.isPresent()
+                                    ? turn(name, from)
+                                    : failed(name, from, Authentication.WRONG_PASSWORD))
+                            .thenApply(now -> user));
+        } catch (RejectedExecutionException overload) {
+            // A cached password would have passed, so this response reveals a wrong guess too, and is throttled like
+            // one.
+            count(asker(name, from));
+            return turn(name, from).thenCompose(now -> CompletableFuture.failedFuture(overload));
         }
-        return verdict.whenComplete((user, failure) ->
-                        waiting.computeIfPresent(from.host(), (host, count) -> count == 1 ? null : count - 1))
-                .thenCompose(user -> (user.isPresent()
-                                ? turn(name, from)
-                                : failed(name, from, Authentication.WRONG_PASSWORD))
-                        .thenApply(now -> user));
+    }
+
+    private synchronized CompletableFuture<Optional<UserImage>> verdict(Attempt attempt, String password, String host) {
+        if (attempt.equals(known.get(attempt.name()))) {
+            return CompletableFuture.completedFuture(attempt.user());
+        }
+        CompletableFuture<Optional<UserImage>> shared = running.get(attempt);
+        return shared == null ? start(attempt, password, host) : join(shared);
+    }
+
+    private synchronized CompletableFuture<Optional<UserImage>> start(Attempt attempt, String password, String host) {
+        if (waiting.getOrDefault(host, 0) >= WAITING_OF_AN_ADDRESS) {
+            throw new RejectedExecutionException("too many password checks from " + host + " are waiting");
+        }
+        var verdict = CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return verify(attempt, password);
+                    } finally {
+                        ended(attempt, host);
+                    }
+                },
+                threads);
+        running.put(attempt, verdict);
+        waiting.merge(host, 1, Integer::sum);
+        return verdict;
+    }
+
+    private synchronized void ended(Attempt attempt, String host) {
+        running.remove(attempt);
+        waiting.computeIfPresent(host, (address, count) -> count == 1 ? null : count - 1);
+    }
+
+    private CompletableFuture<Optional<UserImage>> join(CompletableFuture<Optional<UserImage>> shared) {
+        if (!sharing.tryAcquire()) {
+            throw new RejectedExecutionException("too many logins are waiting for a password check");
+        }
+        return shared.whenComplete((user, failure) -> sharing.release());
     }
 
     /** Audits and counts a failed login. Completes when the response is due: many failures slow logins down, but lock no user out. */
@@ -128,7 +155,8 @@ public final class Passwords implements AutoCloseable {
                 : CompletableFuture.completedFuture(null);
     }
 
-    private Optional<UserImage> verify(String name, String password) {
+    private Optional<UserImage> verify(Attempt attempt, String password) {
+        String name = attempt.name();
         ScramMechanism mechanism = strongest(name);
         UserImage user = challenge(name, mechanism);
         Verifier verifier = user.verifier(mechanism).orElseThrow();
@@ -138,7 +166,7 @@ public final class Passwords implements AutoCloseable {
             return Optional.empty();
         }
         synchronized (this) {
-            known.put(code(name, password), new Known(user, nanos.getAsLong() + KNOWN_NANOS));
+            known.put(name, new Attempt(name, attempt.code(), Optional.of(user)));
         }
         return Optional.of(user);
     }
