@@ -30,6 +30,9 @@ import java.util.stream.Collectors;
  */
 public final class AclProblems {
     private static final Pattern TOPIC = Pattern.compile("[A-Za-z0-9._-]{1,249}");
+    /** Finds %u and %c in any letter case, but not a percent-encoded byte such as %c3. */
+    private static final Pattern PLACEHOLDER = Pattern.compile("(?i)%(u|c(?![0-9a-f]))");
+
     private static final String INTERNAL_TOPICS = "__varve";
     private static final String MAPPED_IPV4 = "0:0:0:0:0:ffff:";
     private static final Set<String> UNSPECIFIED_HOSTS = Set.of("0.0.0.0", "0:0:0:0:0:0:0:0");
@@ -55,6 +58,8 @@ public final class AclProblems {
                     OPERATION_ALTER_CONFIGS),
             Resource.RESOURCE_TRANSACTIONAL_ID,
             List.of(OPERATION_WRITE, OPERATION_DESCRIBE),
+            Resource.RESOURCE_MQTT_TOPIC,
+            List.of(OPERATION_READ, OPERATION_WRITE),
             Resource.RESOURCE_CLUSTER,
             List.of(
                     OPERATION_CREATE,
@@ -69,7 +74,9 @@ public final class AclProblems {
 
     /** @param hasPassword whether a user of this name can log in with a password */
     public static Optional<String> of(AccessRule acl, Predicate<String> hasPassword) {
-        boolean grantsDescribe = acl.getAllows() && IMPLY_DESCRIBE.contains(acl.getOperation());
+        boolean grantsDescribe = acl.getAllows()
+                && acl.getResource() != Resource.RESOURCE_MQTT_TOPIC
+                && IMPLY_DESCRIBE.contains(acl.getOperation());
         return ofPrincipal(acl.getPrincipal(), hasPassword)
                 .or(() -> ofName(acl.getResource(), acl.getName(), acl.getIsPrefix()))
                 .or(() -> ofOperation(acl.getResource(), acl.getOperation()).filter(cause -> !grantsDescribe))
@@ -85,7 +92,7 @@ public final class AclProblems {
         List<Operation> operations = OPERATIONS.getOrDefault(resource, List.of());
         return unless(
                 operation == OPERATION_ALL || operations.contains(operation),
-                "a " + AclWords.of(resource) + " has only the operations "
+                AclWords.withArticle(resource) + " has only the operations "
                         + operations.stream().map(AclWords::of).collect(Collectors.joining(", ")));
     }
 
@@ -95,6 +102,7 @@ public final class AclProblems {
         }
         return switch (resource) {
             case RESOURCE_TOPIC -> ofTopic(name, isPrefix);
+            case RESOURCE_MQTT_TOPIC -> ofMqttFilter(name, isPrefix);
             case RESOURCE_CLUSTER ->
                 unless(
                         isPrefix ? AclWords.CLUSTER.startsWith(name) : AclWords.CLUSTER.equals(name),
@@ -114,6 +122,27 @@ public final class AclProblems {
         return unless(
                 TOPIC.matcher(name).matches() && (isPrefix || !(name.equals(".") || name.equals(".."))),
                 "a topic name has 1 to 249 of the characters A-Z a-z 0-9 . _ - and is neither . nor ..");
+    }
+
+    /** The metadata machine refuses these ACLs, so a change of what is accepted needs a feature level. */
+    public static Optional<String> ofMqttFilter(String filter, boolean isPrefix) {
+        if (isPrefix) {
+            return Optional.of("the wildcards of an MQTT topic filter are + and #, and it cannot be a prefix");
+        }
+        if (MqttFilters.isShared(filter)) {
+            return Optional.of("a shared subscription is authorized by its filter without $share/GROUP/");
+        }
+        if (filter.chars().anyMatch(Character::isISOControl)) {
+            return Optional.of("it contains a control character");
+        }
+        for (String level : MqttFilters.levels(filter)) {
+            boolean isPlaceholder = level.equals(AclWords.MQTT_USER) || level.equals(AclWords.MQTT_CLIENT);
+            if (level.equals(MqttFilters.KEY)
+                    || (!isPlaceholder && PLACEHOLDER.matcher(level).find())) {
+                return Optional.of("the only placeholders are %u and %c, in lower case and as whole levels");
+            }
+        }
+        return Optional.ofNullable(MqttFilters.filterProblem(filter));
     }
 
     private static Optional<String> ofHost(String host) {

@@ -62,6 +62,11 @@ public final class AclWords {
         return resource == Resource.RESOURCE_MQTT_TOPIC ? "mqtt" : word(resource.name(), "RESOURCE_");
     }
 
+    /** Names a resource type within a sentence: "a topic". */
+    public static String withArticle(Resource resource) {
+        return resource == Resource.RESOURCE_MQTT_TOPIC ? "an MQTT topic" : "a " + of(resource);
+    }
+
     public static String resource(Resource resource, String name, boolean isPrefix) {
         return resource == Resource.RESOURCE_CLUSTER && name.equals(CLUSTER) && !isPrefix
                 ? of(resource)

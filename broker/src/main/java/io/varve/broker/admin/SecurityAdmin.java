@@ -19,6 +19,7 @@ import io.varve.metadata.command.CommandBody.SetAccessMode;
 import io.varve.metadata.command.CommandBody.SetQuota;
 import io.varve.metadata.command.CommandBody.SetUser;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.MqttFilters;
 import io.varve.proto.internal.v1.ReadCertificateRequest;
 import io.varve.proto.internal.v1.ReadCertificateResponse;
 import io.varve.proto.internal.v1.ReadRefusalsRequest;
@@ -39,6 +40,7 @@ import io.varve.proto.v1.ListUsersRequest;
 import io.varve.proto.v1.ListUsersResponse;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Refusal;
+import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.RevokeCertificateRequest;
 import io.varve.proto.v1.RevokeCertificateResponse;
 import io.varve.proto.v1.SetAccessModeRequest;
@@ -149,7 +151,10 @@ public final class SecurityAdmin {
 
     public ListRulesResponse listRules(Caller caller, ListRulesRequest request) {
         return ListRulesResponse.newBuilder()
-                .addAllRules(acls(caller).stream().map(SecurityProtos::rule).toList())
+                .addAllRules(acls(caller).stream()
+                        .filter(acl -> request.getIncludeMqtt() || !acl.isForMqtt())
+                        .map(SecurityProtos::rule)
+                        .toList())
                 .setMode(SecurityProtos.mode(image().mode()))
                 .build();
     }
@@ -181,11 +186,23 @@ public final class SecurityAdmin {
     public TestAccessResponse testAccess(Caller caller, TestAccessRequest request) {
         caller.authorize(request);
         ClientPrincipal client = new ClientPrincipal(request.getPrincipal(), SecurityProtos.host(request.getHost()));
-        AclIndex.Decision decision =
-                access.decide(client, request.getOperation(), request.getResource(), request.getName());
+        AclIndex.Decision decision = request.getResource() == Resource.RESOURCE_MQTT_TOPIC
+                ? decideMqtt(client, request)
+                : access.decide(client, request.getOperation(), request.getResource(), request.getName());
         var response = TestAccessResponse.newBuilder().setAllowed(decision.isAllowed());
         decision.rule().ifPresent(rule -> response.setRule(SecurityProtos.rule(rule)));
         return response.build();
+    }
+
+    private AclIndex.Decision decideMqtt(ClientPrincipal client, TestAccessRequest request) {
+        String name = request.getName();
+        boolean isPublish = request.getOperation() == Operation.OPERATION_WRITE;
+        String problem = isPublish ? MqttFilters.nameProblem(name) : MqttFilters.filterProblem(name);
+        if (problem != null) {
+            throw AdminErrors.invalid(
+                    "no client can " + (isPublish ? "publish" : "subscribe") + " to this MQTT topic: " + problem);
+        }
+        return access.rules().decideMqtt(client, request.getOperation(), name, request.getMqttClientId());
     }
 
     /** Merges the denials of all nodes that answer. The latest comes first. */
@@ -196,10 +213,10 @@ public final class SecurityAdmin {
                 .build();
         return context.nodes()
                 .ofLiveNodes(context.image().get(), ReadRefusalsRequest.getDefaultInstance(), own)
-                .thenApply(SecurityAdmin::merge);
+                .thenApply(byNode -> merge(byNode, request.getIncludeMqtt()));
     }
 
-    private static ListRefusalsResponse merge(Map<Integer, ReadRefusalsResponse> byNode) {
+    private static ListRefusalsResponse merge(Map<Integer, ReadRefusalsResponse> byNode, boolean includeMqtt) {
         Map<Refusal, Refusal> merged = new LinkedHashMap<>();
         for (ReadRefusalsResponse response : byNode.values()) {
             for (Refusal one : response.getRefusalsList()) {
@@ -215,6 +232,7 @@ public final class SecurityAdmin {
             }
         }
         var latestFirst = merged.values().stream()
+                .filter(one -> includeMqtt || one.getResource() != Resource.RESOURCE_MQTT_TOPIC)
                 .sorted(Comparator.comparingLong(Refusal::getLastMs).reversed());
         return ListRefusalsResponse.newBuilder()
                 .addAllRefusals(latestFirst.toList())

@@ -104,7 +104,9 @@ abstract class AclChange implements Callable<Integer> {
                 "  varve acl allow mailer --consume mails --queue mailers",
                 "  varve acl allow billing --produce invoices --transactional-id 'billing-*'",
                 "  # Allow all topics whose names begin with orders-, from one address.",
-                "  varve acl allow CN=billing read 'topic:orders-*' --from 10.0.0.7"
+                "  varve acl allow CN=billing read 'topic:orders-*' --from 10.0.0.7",
+                "  # Let each MQTT device publish below its own user name.",
+                "  varve acl allow '*' write 'mqtt:dev/%%u/#'"
             })
     static final class Allow extends AclChange {
         Allow(Console console) {

@@ -27,16 +27,19 @@ import picocli.CommandLine.Spec;
             "PRINCIPAL is a user name, a certificate subject, or '*' for all principals. Write a"
                     + " subject as CN=billing,O=Acme, or as openssl x509 -subject prints it.",
             "OPERATION is " + AclCommand.OPERATIONS + ".",
-            "RESOURCE is topic:NAME, group:NAME, transactional-id:NAME or cluster. A final * in NAME"
-                    + " matches a prefix; there are no other wildcards.",
+            "RESOURCE is topic:NAME, group:NAME, transactional-id:NAME, mqtt:FILTER or cluster. A final * in NAME"
+                    + " matches a prefix; NAME has no other wildcards.",
+            "FILTER is an MQTT topic filter, in which the level %%u stands for the user name and %%c for the client id."
+                    + " Publishing needs write, and subscribing needs read.",
             "The ACLs of a queue are those of the group with its name, so queue:NAME means group:NAME.",
             "A deny ACL overrides every allow ACL.",
         })
 public final class AclCommand implements Callable<Integer> {
     static final String OPERATIONS = "read, write, create, delete, alter, describe, describe-configs, alter-configs,"
             + " cluster-action, idempotent-write or all";
-    static final String RESOURCE_HELP = "The resource: topic:NAME, group:NAME, transactional-id:NAME or cluster."
-            + " A final * in NAME matches a prefix, as in 'topic:orders-*'.";
+    static final String RESOURCE_HELP =
+            "The resource: topic:NAME, group:NAME, transactional-id:NAME, mqtt:FILTER or cluster."
+                    + " A final * in NAME matches a prefix, as in 'topic:orders-*'.";
 
     @Spec
     private @Nullable CommandSpec spec;

@@ -8,6 +8,7 @@ import io.varve.cli.Console;
 import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.AclProblems;
 import io.varve.proto.AclWords;
+import io.varve.proto.MqttFilters;
 import io.varve.proto.PrincipalNames;
 import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.Resource;
@@ -71,8 +72,13 @@ final class AclInput {
         AclProblems.ofOperation(acl.getResource(), acl.getOperation())
                 .ifPresent(cause ->
                         notes.add(AclWords.of(acl.getOperation()) + " grants only describe here, because " + cause));
+        boolean isMqtt = acl.getResource() == Resource.RESOURCE_MQTT_TOPIC;
         if (!isLiteral && !acl.getName().equals(AclWords.ANY) && acl.getName().contains(AclWords.ANY)) {
-            notes.add("only a final * is a wildcard, so this ACL matches only names that contain the character *");
+            notes.add((isMqtt ? "only + and # are wildcards" : "only a final * is a wildcard")
+                    + ", so this ACL matches only names that contain the character *");
+        }
+        if (isMqtt && allows && List.of(MqttFilters.levels(acl.getName())).contains(AclWords.MQTT_CLIENT)) {
+            notes.add("a client chooses its own id, so %c does not isolate devices from each other; %u does");
         }
         if (acl.getIsPrefix() && acl.getName().equals(".")) {
             notes.add(
@@ -173,6 +179,9 @@ final class AclInput {
     }
 
     private static String hint(AccessRule acl) {
+        if (acl.getResource() == Resource.RESOURCE_MQTT_TOPIC) {
+            return "for example: write 'mqtt:dev/%u/#', or read 'mqtt:dev/+/status'";
+        }
         int star = acl.getName().indexOf('*');
         if (acl.getResource() == Resource.RESOURCE_TOPIC && star > 0) {
             return "use the prefix " + AclWords.shell("topic:" + acl.getName().substring(0, star + 1))

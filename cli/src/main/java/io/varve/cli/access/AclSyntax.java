@@ -28,7 +28,7 @@ final class AclSyntax {
         String name = colon < 0 ? "" : thing.substring(colon + 1);
         if (name.isEmpty() && resource != Resource.RESOURCE_CLUSTER) {
             throw CommandFailure.usage(
-                    "\"" + thing + "\" does not name a " + AclWords.of(resource),
+                    "\"" + thing + "\" does not name " + AclWords.withArticle(resource),
                     "write " + AclWords.of(resource) + ":NAME, or " + AclWords.of(resource) + ":* for all");
         }
         boolean isPrefix = !isLiteral && name.length() > 1 && name.endsWith(ANY);
@@ -73,13 +73,16 @@ final class AclSyntax {
         if (wanted.equals("QUEUE")) {
             return Resource.RESOURCE_GROUP; // Q22
         }
+        if (wanted.equals("MQTT")) {
+            return Resource.RESOURCE_MQTT_TOPIC;
+        }
         return Arrays.stream(Resource.values())
                 .filter(r -> r != Resource.UNRECOGNIZED && r != Resource.RESOURCE_UNSPECIFIED)
                 .filter(r -> r.name().equals("RESOURCE_" + wanted))
                 .findFirst()
                 .orElseThrow(() -> CommandFailure.usage(
                         "\"" + text + "\" is not a resource type",
-                        "write topic:NAME, group:NAME, transactional-id:NAME or cluster"));
+                        "write topic:NAME, group:NAME, transactional-id:NAME, mqtt:FILTER or cluster"));
     }
 
     /** As the commands take it. */

@@ -22,6 +22,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "test",
+        aliases = "check",
         description = {
             "Test whether ACLs allow a request.",
             "The output names the ACL that decides. The exit code is 5 if the request is denied."
@@ -29,7 +30,8 @@ import picocli.CommandLine.Parameters;
         footerHeading = "%nExamples:%n",
         footer = {
             "  varve acl test billing read topic:orders",
-            "  varve acl test CN=billing write topic:orders --from 10.0.0.7"
+            "  varve acl test CN=billing write topic:orders --from 10.0.0.7",
+            "  varve acl test sensors write mqtt:dev/42/temperature --mqtt-client-id 42"
         })
 final class AclTest implements Callable<Integer> {
     private final Console console;
@@ -52,7 +54,7 @@ final class AclTest implements Callable<Integer> {
     @Parameters(
             index = "2",
             paramLabel = "RESOURCE",
-            description = "The resource: topic:NAME, group:NAME, transactional-id:NAME or cluster.")
+            description = "The resource: topic:NAME, group:NAME, transactional-id:NAME, mqtt:FILTER or cluster.")
     private String thing = "";
 
     @Option(
@@ -61,6 +63,13 @@ final class AclTest implements Callable<Integer> {
             description = "The IP address that the client connects from (default: none, so only ACLs for any"
                     + " address match).")
     private String host = "";
+
+    @Option(
+            names = "--mqtt-client-id",
+            paramLabel = "ID",
+            description =
+                    "The client id that %%c stands for in the ACLs of MQTT topics (default: none, so such an ACL can deny, but not allow).")
+    private String mqttClientId = "";
 
     AclTest(Console console) {
         this.console = console;
@@ -81,6 +90,7 @@ final class AclTest implements Callable<Integer> {
                     .setOperation(question.getOperation())
                     .setResource(question.getResource())
                     .setName(question.getName())
+                    .setMqttClientId(mqttClientId)
                     .build();
             answer = connection.ask(console, () -> calls.test(request).join());
             input.printNotes(console);

@@ -28,6 +28,12 @@ class AclInputTest {
             billing | read  | cluster                | *       | a cluster has only the operations create,
             billing | read  | topic:orders           | 0.0.0.0 | no client connects from
             billing | read  | topic:orders           | host-1  | not an IP address
+            billing | read  | mqtt:dev/*             | *       | are + and #
+            billing | read  | mqtt:dev/#/x           | *       | must be the last level
+            billing | read  | mqtt:dev-%u/#          | *       | as whole levels
+            billing | read  | mqtt:dev/%U            | *       | in lower case
+            billing | read  | mqtt:$share/g/dev      | *       | without $share/GROUP/
+            billing | alter | mqtt:dev               | *       | an MQTT topic has only the operations read, write
             app-*   | read  | topic:orders           | *       | never a pattern
             Group:a | read  | topic:orders           | *       | without a colon
             """)
@@ -42,6 +48,7 @@ class AclInputTest {
     @CsvSource(delimiter = '|', textBlock = """
             ' user:billing '           | ' Topic: orders-* ' | ::1 | deny billing read topic:orders-* --from 0:0:0:0:0:0:0:1
             'subject=O = Acme, CN = b' | topic:*             | *   | deny CN=b,O=Acme read topic:*
+            billing                    | 'MQTT: dev/%u/# '   | *   | deny billing read mqtt:dev/%u/#
             cn=ldap                    | group:a b           | *   | deny cn=ldap read group:a b
             """)
     void shouldCorrectWhatHasOneMeaning(String who, String thing, String host, String expected) {

@@ -25,6 +25,8 @@ import io.varve.metadata.image.MetadataRecord.RuleRecord;
 import io.varve.metadata.image.MetadataRecord.RuleRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.UserRecord;
 import io.varve.metadata.image.MetadataRecord.UserRemovedRecord;
+import io.varve.proto.AclProblems;
+import io.varve.proto.AclWords;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
@@ -306,6 +308,14 @@ public final class SecurityCommands {
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
                     "the ACL for \"" + rule.name() + "\" lacks a resource type, an operation or a valid resource name",
                     "give all three, with a name of 1 to " + LONGEST_NAME + " characters");
+        }
+        if (rule.isForMqtt()) {
+            return AclProblems.ofMqttFilter(rule.name(), rule.isPrefix())
+                    .flatMap(cause -> bad(
+                            ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                            "the ACL for the MQTT topic filter " + AclWords.shell(rule.name()) + " can never match: "
+                                    + cause,
+                            "use a filter such as 'dev/%u/#'"));
         }
         if (rule.isPrefix() && rule.name().equals(AclEntry.ANY)) {
             return bad(

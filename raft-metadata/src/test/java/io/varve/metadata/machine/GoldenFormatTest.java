@@ -13,6 +13,7 @@ import io.varve.metadata.command.CommandCodec.Decoded;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataRecord;
+import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.NodeReport;
 import io.varve.metadata.image.RecordCodec;
 import io.varve.metadata.image.ReplicaId;
@@ -121,6 +122,25 @@ class GoldenFormatTest {
         assertThat(lines).isEqualTo(golden("snapshot-v1-group-configs.txt", lines));
         assertThat(SnapshotCodec.decode(bytes).groupConfig("mailers").isOrdered())
                 .isTrue();
+    }
+
+    @Test
+    void shouldWriteMqttRoutesAsEver() throws IOException {
+        var topic = new TopicToCreate("mqtt", uuid("mqtt"), 2, 1, new TreeMap<>(), Placement.seeded(1), false);
+        var commands = new ArrayList<CommandBody>(List.of(new CommandBody.CreateDefaultMqttRoute(topic)));
+        for (var direction : MqttRoute.Direction.values()) {
+            commands.add(new CommandBody.AddMqttRoute(
+                    new MqttRoute(direction + "/{key}", uuid("mqtt"), "mqtt", direction, List.of(5L, 7L))));
+        }
+        commands.add(new CommandBody.RemoveMqttRoute("BOTH/{key}"));
+        shouldWriteAsEver(commands, "commands-v1-mqtt-routes.txt");
+
+        commands.forEach(world.atLevel(7)::apply);
+        byte[] bytes = SnapshotCodec.encode(world.image());
+        var lines = List.of(HexFormat.of().formatHex(bytes).split("(?<=\\G.{120})"));
+        assertThat(lines).isEqualTo(golden("snapshot-v1-mqtt-routes.txt", lines));
+        assertThat(world.image().mqttRoutes().list()).hasSize(3);
+        assertThat(SnapshotCodec.decode(bytes)).isEqualTo(world.image());
     }
 
     @Test

@@ -87,7 +87,9 @@ public final class AccessMessages {
     }
 
     public CompletableFuture<ListRulesResponse> rules() {
-        return calls.question(SecurityServiceGrpc.getListRulesMethod(), ListRulesRequest.getDefaultInstance());
+        return calls.question(
+                SecurityServiceGrpc.getListRulesMethod(),
+                ListRulesRequest.newBuilder().setIncludeMqtt(true).build());
     }
 
     public CompletableFuture<ChangeRulesResponse> changeRules(ChangeRulesRequest request) {
@@ -105,7 +107,9 @@ public final class AccessMessages {
     }
 
     public CompletableFuture<ListRefusalsResponse> refusals() {
-        return calls.question(SecurityServiceGrpc.getListRefusalsMethod(), ListRefusalsRequest.getDefaultInstance());
+        return calls.question(
+                SecurityServiceGrpc.getListRefusalsMethod(),
+                ListRefusalsRequest.newBuilder().setIncludeMqtt(true).build());
     }
 
     public CompletableFuture<ListQuotasResponse> quotas() {

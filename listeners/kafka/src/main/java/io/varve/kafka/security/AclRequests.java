@@ -53,8 +53,11 @@ public record AclRequests(Broker broker) {
                 .serve(ApiKeys.DELETE_ACLS, 1, 3, this::delete);
     }
 
+    /** Kafka has no resource type for MQTT topics, so no filter lists or deletes their ACLs. */
     private static List<AclEntry> matching(Collection<AclEntry> acls, AclBindingFilter filter) {
-        return acls.stream().filter(rule -> filter.matches(binding(rule))).toList();
+        return acls.stream()
+                .filter(rule -> !rule.isForMqtt() && filter.matches(binding(rule)))
+                .toList();
     }
 
     private void describe(Call call, DescribeAclsRequestData request) {

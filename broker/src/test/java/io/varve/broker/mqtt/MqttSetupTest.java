@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.mqtt;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.varve.broker.admin.AdminContext;
+import io.varve.broker.admin.NodeProfile;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.fixture.TestImage;
+import io.varve.broker.fixture.TestNodeState;
+import io.varve.broker.fixture.TestPeers;
+import io.varve.metadata.ApplyReply;
+import io.varve.metadata.Controller;
+import io.varve.metadata.MetadataRejection;
+import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataRecord.FeatureRecord;
+import io.varve.metadata.image.MqttRoute;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.pubsub.MqttNode;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class MqttSetupTest {
+    private final TestImage image = new TestImage().nodes(1, 2, 3);
+    private final Controller controller = new Controller(this::execute, image, UUID::randomUUID);
+    private final MqttSetup setup = setup(1);
+    private CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
+    private int commands;
+    private int lostCommand;
+
+    @Test
+    void shouldCreateEverythingOnceWhenDevicesAndNodesRace() {
+        gate = new CompletableFuture<>();
+        var waiting = List.of(setup.ready(), setup.ready(), setup(3).ready());
+        assertThat(waiting).noneMatch(CompletableFuture::isDone);
+        assertThat(commands).as("one for each node").isEqualTo(2);
+        gate.complete(null);
+
+        assertThat(waiting).allSatisfy(ready -> assertThat(ready).isCompleted());
+        assertThat(image.get().topic(MqttNode.STATE_TOPIC).orElseThrow().partitions())
+                .hasSize(4);
+        var topic = image.get().topic("mqtt").orElseThrow();
+        assertThat(topic.replicationFactor()).isEqualTo(3);
+        assertThat(routes())
+                .containsExactly(new MqttRoute("#", topic.id(), "mqtt", MqttRoute.Direction.BOTH, List.of()));
+    }
+
+    @Test
+    void shouldFinishWhatAFailedAttemptLeft() {
+        lostCommand = 2;
+
+        assertThatThrownBy(setup.ready()::join).hasCauseInstanceOf(BrokerException.class);
+        assertThat(setup.ready()).isCompleted();
+        assertThat(routes()).hasSize(1);
+    }
+
+    @Test
+    void shouldSubmitNothingAfterAnOperatorRemovedTheDefaultRoute() {
+        setup.ready().join();
+        controller.removeMqttRoute("#").join();
+        commands = 0;
+
+        assertThat(setup(3).ready()).isCompleted();
+        assertThat(commands).isZero();
+    }
+
+    @Test
+    void shouldNeverOpenAnExistingTopicToDevices() {
+        image.topic("mqtt").topic("other");
+        assertThatThrownBy(setup.ready()::join)
+                .cause()
+                .isInstanceOfSatisfying(
+                        BrokerException.class,
+                        e -> assertThat(e.error().toString()).contains("varve mqtt route add"));
+        assertThat(commands).isZero();
+
+        var route = new MqttRoute("dev/#", TestImage.topicId("other"), "other", MqttRoute.Direction.IN, List.of());
+        controller.addMqttRoute(route).join();
+
+        assertThat(setup.ready()).isCompleted();
+        assertThat(routes()).containsExactly(route);
+    }
+
+    @Test
+    void shouldSubmitNothingBelowTheFeatureLevel() {
+        image.plus(new FeatureRecord(FeatureRange.MQTT - 1));
+
+        assertThatThrownBy(setup.ready()::join).hasMessageContaining("needs level 7");
+        assertThat(commands).isZero();
+    }
+
+    private List<MqttRoute> routes() {
+        return image.get().mqttRoutes().list();
+    }
+
+    private MqttSetup setup(int id) {
+        var node = new NodeProfile(new UUID(7, 7), id, "test", 4 << 20, Map.of(), false, 3);
+        return new MqttSetup(
+                new AdminContext(
+                        node, image, controller, new TestNodeState(id, Set.of(1), 1), new TestPeers(), Runnable::run),
+                4);
+    }
+
+    private CompletableFuture<ApplyReply> execute(MetadataCommand command) {
+        return ++commands == lostCommand
+                ? CompletableFuture.failedFuture(
+                        MetadataRejection.notApplied(ErrorReason.ERROR_REASON_QUORUM_UNAVAILABLE, "no quorum"))
+                : gate.thenApply(open -> image.apply(command));
+    }
+}
