@@ -3,14 +3,19 @@ package io.varve.broker.mqtt;
 
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.coordinator.CoordinatorTopic;
 import io.varve.metadata.Controller;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.pubsub.MqttNode;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -18,6 +23,9 @@ import java.util.function.Supplier;
 public final class MqttSetup {
     /** The topic of the default route. */
     public static final String DEFAULT_TOPIC = "mqtt";
+
+    /** The largest write of a shard. A shard whose write is refused would load its state again without end. */
+    private static final int STATE_BATCH_BYTES = 1 << 20;
 
     private static final int DEFAULT_PARTITIONS = 6;
     private static final NewTopicSpec DEFAULT_SPEC = NewTopicSpec.of(DEFAULT_TOPIC, DEFAULT_PARTITIONS, 0, Map.of());
@@ -45,7 +53,21 @@ public final class MqttSetup {
      * remedy. Concurrent callers share one attempt, and the next call after a failure starts another.
      */
     public CompletableFuture<Void> ready() {
-        return image.get().mqttRoutes().initialized() && stateTopic.exists()
+        MetadataImage now = image.get();
+        Optional<TopicImage> state = now.topic(MqttNode.STATE_TOPIC);
+        if (stateTopic.maxBatchBytes() < STATE_BATCH_BYTES) {
+            return tooSmall("this node's max.batch.bytes", stateTopic.maxBatchBytes(), "raise it on every node");
+        }
+        long topicBytes = state.isPresent()
+                ? TopicConfigCatalog.number(state.get(), TopicConfigCatalog.MAX_MESSAGE_BYTES)
+                : STATE_BATCH_BYTES;
+        if (topicBytes < STATE_BATCH_BYTES) {
+            return tooSmall(
+                    "max.message.bytes of " + MqttNode.STATE_TOPIC,
+                    topicBytes,
+                    "varve topic alter " + MqttNode.STATE_TOPIC + " --set max.message.bytes=" + STATE_BATCH_BYTES);
+        }
+        return now.mqttRoutes().initialized() && state.isPresent()
                 ? CompletableFuture.completedFuture(null)
                 : Futures.withBrokerErrors(sharedAttempt());
     }
@@ -60,5 +82,12 @@ public final class MqttSetup {
                     .thenCompose(created -> controller.createDefaultMqttRoute(DEFAULT_SPEC, false));
         }
         return attempt;
+    }
+
+    private static CompletableFuture<Void> tooSmall(String limit, long bytes, String hint) {
+        return CompletableFuture.failedFuture(new BrokerException(
+                ErrorReason.ERROR_REASON_INVALID_CONFIG,
+                limit + " is " + bytes + ", but MQTT sessions need at least " + STATE_BATCH_BYTES,
+                hint));
     }
 }

@@ -21,15 +21,19 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.pubsub.MqttNode;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class MqttSetupTest {
+    private static final int MIB = 1 << 20;
+
     private final TestImage image = new TestImage().nodes(1, 2, 3);
     private final Controller controller = new Controller(this::execute, image, UUID::randomUUID);
-    private final MqttSetup setup = setup(1);
+    private final MqttSetup setup = setup(MIB);
     private CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
     private int commands;
     private int lostCommand;
@@ -37,7 +41,7 @@ class MqttSetupTest {
     @Test
     void shouldCreateEverythingOnceWhenDevicesAndNodesRace() {
         gate = new CompletableFuture<>();
-        var waiting = List.of(setup.ready(), setup.ready(), setup(3).ready());
+        var waiting = List.of(setup.ready(), setup.ready(), setup(MIB).ready());
         assertThat(waiting).noneMatch(CompletableFuture::isDone);
         assertThat(commands).as("one for each node").isEqualTo(2);
         gate.complete(null);
@@ -66,7 +70,7 @@ class MqttSetupTest {
         controller.removeMqttRoute("#").join();
         commands = 0;
 
-        assertThat(setup(3).ready()).isCompleted();
+        assertThat(setup(MIB).ready()).isCompleted();
         assertThat(commands).isZero();
     }
 
@@ -95,15 +99,26 @@ class MqttSetupTest {
         assertThat(commands).isZero();
     }
 
+    @Test
+    void shouldRefuseDevicesWhileTheWriteOfAShardWouldNotFit() {
+        assertThatThrownBy(setup(MIB - 1).ready()::join).hasMessageContaining("max.batch.bytes is 1048575");
+
+        setup.ready().join();
+        var lower = new TreeMap<>(Map.of("max.message.bytes", Optional.of("1000")));
+        controller.alterConfigs(MqttNode.STATE_TOPIC, lower, false).join();
+
+        assertThatThrownBy(setup.ready()::join).hasMessageContaining("__mqtt_state is 1000");
+    }
+
     private List<MqttRoute> routes() {
         return image.get().mqttRoutes().list();
     }
 
-    private MqttSetup setup(int id) {
-        var node = new NodeProfile(new UUID(7, 7), id, "test", 4 << 20, Map.of(), false, 3);
+    private MqttSetup setup(int maxBatchBytes) {
+        var node = new NodeProfile(new UUID(7, 7), 1, "test", maxBatchBytes, Map.of(), false, 3);
         return new MqttSetup(
                 new AdminContext(
-                        node, image, controller, new TestNodeState(id, Set.of(1), 1), new TestPeers(), Runnable::run),
+                        node, image, controller, new TestNodeState(1, Set.of(1), 1), new TestPeers(), Runnable::run),
                 4);
     }
 
