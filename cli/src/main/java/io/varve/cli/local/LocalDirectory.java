@@ -4,13 +4,18 @@ package io.varve.cli.local;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
+import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -27,12 +32,14 @@ import java.util.stream.Stream;
  * node-1/data/      the node's storage directory
  * </pre>
  *
- * It may be moved and copied: {@link Relocation}. Confined to one thread; other processes are kept away by {@link #lock}.
+ * It may be moved and copied: {@link Relocation}. Confined to one thread, except for {@link #discard}; other processes are kept away by {@link #lock}.
  */
 final class LocalDirectory {
     private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int DELETE_PASSES = 100;
 
     private final Path root;
+    private boolean discarded; // guarded by this
 
     LocalDirectory(Path root) {
         this.root = root.toAbsolutePath().normalize();
@@ -89,7 +96,10 @@ final class LocalDirectory {
         }
     }
 
-    void create(int id) {
+    synchronized void create(int id) {
+        if (discarded) {
+            throw failure("the cluster in " + root + " was deleted", "");
+        }
         try {
             Files.createDirectories(nodeDirectory(id));
         } catch (IOException e) {
@@ -142,32 +152,51 @@ final class LocalDirectory {
         }
     }
 
-    /** Bytes in the nodes' directories. */
-    long sizeBytes() {
-        long bytes = 0;
-        for (LocalNode node : nodes()) {
-            try (Stream<Path> files = Files.walk(nodeDirectory(node.id()))) {
-                bytes += files.mapToLong(
-                                file -> file.toFile().isFile() ? file.toFile().length() : 0)
-                        .sum();
-            } catch (IOException e) {
-                // A node that is being stopped removes files under our feet; the figure is for people only.
-                continue;
-            }
+    /** Deletes the directory with everything in it. A thread that is still starting nodes cannot create it again. */
+    synchronized void discard() {
+        discarded = true;
+        try {
+            deleteTree(root);
+        } catch (IOException e) {
+            throw failure("cannot delete " + root + ": " + reasonOf(e), "delete the directory yourself");
         }
-        return bytes;
     }
 
+    /** Bytes in the nodes' directories. */
+    long sizeBytes() {
+        return nodes().stream()
+                .mapToLong(node -> sizeBytes(nodeDirectory(node.id()).toFile()))
+                .sum();
+    }
+
+    /** Counts a file that a running node has just deleted as empty, whereas {@link Files#walk} would fail. */
+    private static long sizeBytes(File file) {
+        File[] children = Files.isSymbolicLink(file.toPath()) ? null : file.listFiles();
+        return children == null
+                ? file.length()
+                : Stream.of(children).mapToLong(LocalDirectory::sizeBytes).sum();
+    }
+
+    /** Makes further passes if files appear or disappear during one. */
     private static void deleteTree(Path tree) throws IOException {
-        if (!Files.exists(tree)) {
-            return;
+        for (int pass = 1; !Files.notExists(tree); pass++) {
+            try {
+                deleteOnce(tree);
+            } catch (NoSuchFileException | DirectoryNotEmptyException e) {
+                if (pass >= DELETE_PASSES) {
+                    throw e;
+                }
+            }
         }
-        List<Path> deepestFirst;
+    }
+
+    private static void deleteOnce(Path tree) throws IOException {
         try (Stream<Path> all = Files.walk(tree)) {
-            deepestFirst = all.sorted(java.util.Comparator.reverseOrder()).toList();
-        }
-        for (Path path : deepestFirst) {
-            Files.delete(path);
+            for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
+                Files.deleteIfExists(path);
+            }
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
         }
     }
 

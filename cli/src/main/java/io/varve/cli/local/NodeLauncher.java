@@ -9,17 +9,19 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs nodes, and what goes with them, through the launcher script that this command came from. Immutable. */
+/** Runs nodes, and what goes with them, through the launcher script that this command came from. Thread-safe. */
 final class NodeLauncher {
     private static final Pattern ERROR = Pattern.compile("^error: ([A-Z_]+): (.*)$", Pattern.MULTILINE);
     private static final Pattern HINT = Pattern.compile("^hint: (.*)$", Pattern.MULTILINE);
 
     private final String launcher;
+    private final ChildProcesses children = new ChildProcesses();
 
     private NodeLauncher(String launcher) {
         this.launcher = launcher;
@@ -59,8 +61,7 @@ final class NodeLauncher {
             long logged = Files.exists(log) ? Files.size(log) : 0;
             List<String> command =
                     List.of(launcher, "node", "format", "--config", config.toString(), "--cluster-id", clusterId);
-            return new Formatting(
-                    node, processBuilder(command, node, config, log).start(), log, logged);
+            return new Formatting(node, children.start(processBuilder(command, node, config, log)), log, logged);
         } catch (IOException e) {
             throw new CommandFailure(ExitStatus.FAILURE, "IO_ERROR", "cannot run " + launcher + ": " + e, "");
         }
@@ -82,7 +83,7 @@ final class NodeLauncher {
             // A session of its own. The script and setsid replace themselves, so the pid is that of the node.
             setsid().ifPresent(command::add);
             command.addAll(List.of(launcher, "node", "run", "--config", config.toString()));
-            Process process = processBuilder(command, node, config, log).start();
+            Process process = children.start(processBuilder(command, node, config, log));
             ProcessStat stat = ProcessStat.of(process.pid())
                     .orElseThrow(() -> failure("node " + node.id() + " did not start", log, logged, 1));
             return new Started(node.startedAs(stat), process, log, logged);
@@ -99,7 +100,12 @@ final class NodeLauncher {
                 .redirectInput(new File("/dev/null"))
                 .redirectError(ProcessBuilder.Redirect.appendTo(errors.toFile()));
         builder.environment().put("VARVE_BUILD", "never");
-        return builder.start();
+        return children.start(builder);
+    }
+
+    /** Kills everything that this launcher has started. It starts nothing afterwards. */
+    void killAll(Duration timeout) {
+        children.killAll(timeout);
     }
 
     private static ProcessBuilder processBuilder(List<String> command, LocalNode node, Path config, Path log)

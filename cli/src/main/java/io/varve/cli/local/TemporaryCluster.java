@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
@@ -37,7 +36,6 @@ public final class TemporaryCluster implements AutoCloseable {
     private LocalState state;
     // Those that were restarted: what their process says about an early end.
     private List<NodeLauncher.Started> restarted = List.of();
-    private boolean closed; // guarded by this
 
     private TemporaryCluster(Console console, boolean keep, NodeLauncher launcher, Path root, LocalState state) {
         this.console = console;
@@ -126,10 +124,7 @@ public final class TemporaryCluster implements AutoCloseable {
     }
 
     /** Starts one that was killed, without waiting for it. */
-    public synchronized void restart(int id) {
-        if (closed) {
-            throw new IllegalStateException("the cluster is closed");
-        }
+    public void restart(int id) {
         LocalNode node = node(id);
         NodeLauncher.Started started = launcher.run(node, local.config(id), local.log(id));
         restarted = List.of(started);
@@ -197,37 +192,12 @@ public final class TemporaryCluster implements AutoCloseable {
         return local.root().resolve("consumers.log");
     }
 
-    /** Kills every process that this command started and deletes the directory, unless it is kept. May be called again. */
+    /** Kills every process of the cluster and deletes the directory, unless it is kept. May be called again. */
     @Override
     public void close() {
-        synchronized (this) { // nothing is restarted from here on
-            closed = true;
-        }
-        long deadline = System.nanoTime() + DEATH.toNanos();
-        // Another thread may be starting one just now; without the directory it cannot start more.
-        do {
-            ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly);
-            if (ProcessHandle.current().children().findAny().isEmpty() && (keep || delete(local.root()))) {
-                return;
-            }
-            LockSupport.parkNanos(TICK_NANOS);
-        } while (System.nanoTime() - deadline < 0);
-    }
-
-    /** Whether nothing is left. */
-    private static boolean delete(Path tree) {
-        if (!Files.exists(tree)) {
-            return true;
-        }
-        List<Path> deepestFirst = new ArrayList<>();
-        try (Stream<Path> all = Files.walk(tree)) {
-            all.sorted(Comparator.reverseOrder()).forEach(deepestFirst::add);
-            for (Path path : deepestFirst) {
-                Files.deleteIfExists(path);
-            }
-            return true;
-        } catch (IOException | java.io.UncheckedIOException e) {
-            return false;
+        launcher.killAll(DEATH);
+        if (!keep) {
+            local.discard();
         }
     }
 

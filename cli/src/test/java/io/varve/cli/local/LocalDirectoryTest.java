@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -152,6 +153,38 @@ class LocalDirectoryTest {
 
         assertThat(LocalNodes.bootstrap(root)).contains("localhost:9100");
         assertThat(LocalNodes.bootstrap(root.resolve("nowhere"))).isEmpty();
+    }
+
+    @Test
+    void shouldNotCreateADiscardedDirectoryAgain() {
+        LocalDirectory local = new LocalDirectory(root.resolve("demo"));
+        local.create(1);
+
+        local.discard();
+
+        assertThatThrownBy(() -> local.create(2)).hasMessageContaining("was deleted");
+        assertThat(local.root()).doesNotExist();
+    }
+
+    @Test
+    void shouldMeasureADirectoryWhileANodeReplacesItsFiles() throws Exception {
+        LocalDirectory local = new LocalDirectory(root);
+        local.create(1);
+        local.save(LocalState.of("id", 1, 7171));
+        Files.write(local.log(1), new byte[100]);
+        FutureTask<Boolean> node = new FutureTask<>(() -> {
+            for (int i = 0; i < 3000; i++) {
+                Files.delete(Files.createFile(local.nodeDirectory(1).resolve(i + ".tmp")));
+            }
+            return true;
+        });
+
+        new Thread(node, "node").start();
+
+        do {
+            assertThat(local.sizeBytes()).isEqualTo(100);
+        } while (!node.isDone());
+        node.get();
     }
 
     /** A process that works where a node does. */

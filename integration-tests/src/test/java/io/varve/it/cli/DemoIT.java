@@ -58,7 +58,7 @@ class DemoIT {
                 .containsPattern("longest pause +[0-9,]+ms")
                 .contains("kill -9 of one of two consumers, and of node ")
                 .contains("the other consumer takes over partitions ");
-        assertThat(directories()).isEmpty();
+        assertThat(directories()).as(output()).isEmpty();
         assertThat(leftBehind()).isEmpty();
     }
 
@@ -71,12 +71,15 @@ class DemoIT {
 
         assertThat(demo.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)).as(output()).isTrue();
         assertThat(demo.exitValue()).as(output()).isNotZero();
-        assertThat(directories()).isEmpty();
+        assertThat(directories()).as(output()).isEmpty();
         assertThat(leftBehind()).isEmpty();
     }
 
     private void begin(String... arguments) throws IOException {
-        List<String> command = Stream.concat(Stream.of(Varve.launcher().toString(), "demo"), Stream.of(arguments))
+        // The command inherits a child from the shell, which Java never reaps. That must not hold up the clean-up.
+        String wrapper = "tail --pid=$$ -f /dev/null & exec \"$0\" demo \"$@\"";
+        List<String> command = Stream.concat(
+                        Stream.of("bash", "-c", wrapper, Varve.launcher().toString()), Stream.of(arguments))
                 .toList();
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(work.toFile())
