@@ -40,6 +40,11 @@ groups:
         expr: varve_disk_full == 1
         labels: {severity: page}
         annotations: {summary: "the disk of {{ $labels.instance }} is full, and the node rejects writes"}
+      - alert: VarveMqttUnavailable
+        expr: sum by (job, cluster, namespace) (rate(varve_mqtt_disconnects_total{reason="unavailable"}[3m])) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations: {summary: "MQTT clients keep being refused or disconnected, because their sessions or topics are unavailable"}
       # Severity ticket: the cluster is degraded, but still serves clients.
       - alert: VarvePartitionsUnderReplicated
         expr: sum by (job, cluster, namespace) (varve_partitions_under_replicated) > 0
@@ -110,3 +115,30 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "the p99 disk flush latency on {{ $labels.instance }} is {{ $value }} s"}
+      - alert: VarveMqttMessagesDropped
+        # The other reasons follow from a client's own choices, such as QoS 0, an expiry interval or a denied topic.
+        expr: >-
+          sum by (job, cluster, namespace, reason)
+          (increase(varve_mqtt_dropped_total{reason=~"retention|invalid_record|retained_limit|will_refused"}[15m])) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "MQTT messages were dropped with the reason {{ $labels.reason }}"}
+      - alert: VarveMqttDeliveryBehind
+        expr: varve_mqtt_dispatch_lag_seconds > 60
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "the MQTT sessions that {{ $labels.instance }} coordinates are {{ $value }} s behind the log"}
+      - alert: VarveMqttPublishSlow
+        expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_mqtt_publish_duration_seconds_bucket[5m]))) > 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "the p99 MQTT publish latency on {{ $labels.instance }} is {{ $value }} s"}
+      - alert: VarveMqttConnectionsNearLimit
+        expr: varve_mqtt_connections / varve_mqtt_connections_limit > 0.9
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit of MQTT connections"}
+      - alert: VarveMqttSessionsNearLimit
+        expr: varve_mqtt_sessions / varve_mqtt_sessions_limit > 0.9
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit of MQTT sessions"}

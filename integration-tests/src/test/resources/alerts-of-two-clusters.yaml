@@ -50,6 +50,39 @@ tests:
         exp_samples:
           - {labels: '{LABEL="a", queue="unread"}', value: 1}
           - {labels: '{LABEL="a", queue="dead"}', value: 1}
+  - name: the MQTT alerts fire for lasting faults, but not for one failover or for what clients cause
+    interval: 1m
+    input_series:
+      - {series: 'varve_mqtt_disconnects_total{LABEL="a", instance="1", reason="unavailable"}', values: 0+5x10}
+      - {series: 'varve_mqtt_dropped_total{LABEL="a", instance="1", reason="retention"}', values: 0x4 3x5}
+      - {series: 'varve_mqtt_dispatch_lag_seconds{LABEL="a", instance="1"}', values: 90x10}
+      - {series: 'varve_mqtt_publish_duration_seconds_bucket{LABEL="a", instance="1", le="5"}', values: 0+1x10}
+      - {series: 'varve_mqtt_publish_duration_seconds_bucket{LABEL="a", instance="1", le="+Inf"}', values: 0+1x10}
+      - {series: 'varve_mqtt_connections{LABEL="a", instance="1"}', values: 95x10}
+      - {series: 'varve_mqtt_connections_limit{LABEL="a", instance="1"}', values: 100x10}
+      - {series: 'varve_mqtt_sessions{LABEL="a", instance="1"}', values: 95x10}
+      - {series: 'varve_mqtt_sessions_limit{LABEL="a", instance="1"}', values: 100x10}
+      - {series: 'varve_mqtt_disconnects_total{LABEL="b", instance="2", reason="unavailable"}', values: 0x3 500x6}
+      - {series: 'varve_mqtt_disconnects_total{LABEL="b", instance="2", reason="connection_lost"}', values: 0+5x10}
+      - {series: 'varve_mqtt_dropped_total{LABEL="b", instance="2", reason="retention"}', values: 3x10}
+      - {series: 'varve_mqtt_dropped_total{LABEL="b", instance="2", reason="expired"}', values: 0+5x10}
+      - {series: 'varve_mqtt_dispatch_lag_seconds{LABEL="b", instance="2"}', values: 0x7 90x2}
+      - {series: 'varve_mqtt_publish_duration_seconds_bucket{LABEL="b", instance="2", le="5"}', values: 0x10}
+      - {series: 'varve_mqtt_publish_duration_seconds_bucket{LABEL="b", instance="2", le="+Inf"}', values: 0x10}
+      - {series: 'varve_mqtt_connections{LABEL="b", instance="2"}', values: 95x10}
+      - {series: 'varve_mqtt_connections_limit{LABEL="b", instance="2"}', values: 200x10}
+      - {series: 'varve_mqtt_sessions{LABEL="b", instance="2"}', values: 0x10}
+      - {series: 'varve_mqtt_sessions_limit{LABEL="b", instance="2"}', values: 100x10}
+    promql_expr_test:
+      - expr: count by (alertname, LABEL) (max_over_time(ALERTS{alertname=~"VarveMqtt.*", alertstate="firing"}[10m]))
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="VarveMqttUnavailable", LABEL="a"}', value: 1}
+          - {labels: '{alertname="VarveMqttMessagesDropped", LABEL="a"}', value: 1}
+          - {labels: '{alertname="VarveMqttDeliveryBehind", LABEL="a"}', value: 1}
+          - {labels: '{alertname="VarveMqttPublishSlow", LABEL="a"}', value: 1}
+          - {labels: '{alertname="VarveMqttConnectionsNearLimit", LABEL="a"}', value: 1}
+          - {labels: '{alertname="VarveMqttSessionsNearLimit", LABEL="a"}', value: 1}
   - name: every alert that aggregates names its cluster
     interval: 1m
     input_series:
