@@ -63,6 +63,11 @@ public final class ConsoleCalls implements AutoCloseable {
             "DescribeQueues",
             "ListTransactions",
             "DescribeTransactions",
+            "ListMqttRoutes",
+            "DescribeMqttShards",
+            "ListMqttSessions",
+            "DescribeMqttSession",
+            "ListMqttRetained",
             "ListOffsets",
             "Read");
 

@@ -4,6 +4,7 @@ import { attempt, call, isLoggedIn, logIn, logOut } from "./api.js";
 import { clusterPage, nodePage } from "./cluster.js";
 import { time } from "./format.js";
 import { groupPage, groupsPage } from "./groups.js";
+import { mqttPage, retainedPage, sessionPage, sessionsPage } from "./mqtt.js";
 import { address, failure, field, form, quiet } from "./parts.js";
 import { h, render } from "./preact.js";
 import { queuePage, queuesPage } from "./queues.js";
@@ -13,7 +14,14 @@ import { sample } from "./traffic.js";
 import { transactionPage, transactionsPage } from "./transactions.js";
 
 const REFRESH_MILLIS = 2000;
-const TABS = { cluster: "Cluster", topics: "Topics", groups: "Groups", queues: "Queues", transactions: "Transactions" };
+const TABS = {
+  cluster: "Cluster",
+  topics: "Topics",
+  groups: "Groups",
+  queues: "Queues",
+  transactions: "Transactions",
+  mqtt: "MQTT",
+};
 const PAGES = {
   cluster: { tab: "cluster", load: clusterPage, title: () => "Cluster" },
   node: { tab: "cluster", load: nodePage, title: ({ id }) => `Node ${id}` },
@@ -27,6 +35,10 @@ const PAGES = {
   queue: { tab: "queues", load: queuePage, title: ({ queue }) => `Queue ${queue}` },
   transactions: { tab: "transactions", load: transactionsPage, title: () => "Transactions" },
   transaction: { tab: "transactions", load: transactionPage, title: ({ id }) => `Transaction ${id}` },
+  mqtt: { tab: "mqtt", load: mqttPage, title: () => "MQTT" },
+  sessions: { tab: "mqtt", load: sessionsPage, title: () => "MQTT sessions" },
+  session: { tab: "mqtt", load: sessionPage, title: ({ id = "" }) => `MQTT session ${id}` },
+  retained: { tab: "mqtt", load: retainedPage, title: () => "Retained MQTT messages" },
 };
 
 /** One stay on a page: answers to an earlier one are dropped with it. */

@@ -13,6 +13,7 @@ function scaled(value, units) {
 export const count = (value) => (isKnown(value) ? BigInt(value).toLocaleString("en") : UNKNOWN);
 export const bytes = (value) => scaled(value, { B: 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30, TiB: 2 ** 40 });
 export const rate = (value) => (isKnown(value) ? `${bytes(value)}/s` : UNKNOWN);
+export const frequency = (value) => (isKnown(value) ? `${short(value)}/s` : UNKNOWN);
 const MILLIS = { ms: 1, s: 1e3, min: 6e4, h: 36e5, d: 864e5 };
 export const duration = (millis) => scaled(millis, MILLIS);
 
@@ -22,7 +23,7 @@ export const sum = (values) => (values.every(isKnown) ? values.reduce((all, one)
 /** NODE_STATUS_SHUTTING_DOWN is "shutting down". */
 export const word = (constant) =>
   constant
-    .replace(/^.*?_(STATUS|STATE|SESSION)_/, "")
+    .replace(/^.*?_(STATUS|STATE|SESSION_STATE|SESSION)_/, "")
     .replaceAll("_", " ")
     .toLowerCase();
 

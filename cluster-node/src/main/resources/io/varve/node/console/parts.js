@@ -3,7 +3,7 @@
 import { count, duration } from "./format.js";
 import { h } from "./preact.js";
 
-const ROWS = 50;
+export const ROWS = 50;
 const TOLD_AT_ONCE = 3;
 const MARKS = { good: "●", warn: "▲", bad: "✖" };
 

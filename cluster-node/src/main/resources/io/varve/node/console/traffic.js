@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Plots of what nodes count. Nodes keep no history: it begins when the page is opened.
-import { duration, rate, sum } from "./format.js";
+import { count, duration, frequency, rate, sum } from "./format.js";
 import { quiet } from "./parts.js";
 import { h } from "./preact.js";
 
@@ -83,16 +83,36 @@ function plot(title, unit, history, measures) {
   );
 }
 
+const latency = (title, history, timer) =>
+  plot(title, duration, history, { median: quantile(timer, 0.5), p99: quantile(timer, 0.99) });
+
 /** Of one node, or without an id of all. */
 export function plots(id) {
   const history = samples.map(({ at, steps }) => ({ at, steps: steps.filter((step) => !id || step.id === id) }));
-  const latency = (title, timer) =>
-    plot(title, duration, history, { median: quantile(timer, 0.5), p99: quantile(timer, 0.99) });
   return h(
     "div",
     { class: "plots" },
     plot("Throughput", rate, history, { in: perSecond("producedBytes"), out: perSecond("consumedBytes") }),
-    latency("Produce latency", "produce"),
-    latency("Disk flush", "flush"),
+    latency("Produce latency", history, "produce"),
+    latency("Disk flush", history, "flush"),
+  );
+}
+
+/** Of all nodes that have had an MQTT connection. */
+export function mqttPlots() {
+  const counters = ({ uptimeMs, mqtt }) => ({ uptimeMs, ...mqtt });
+  const history = samples.map(({ at, steps }) => ({
+    at,
+    steps: steps
+      .filter(({ now, before }) => now.mqtt && before.mqtt)
+      .map(({ now, before }) => ({ now: counters(now), before: counters(before) })),
+  }));
+  const open = (steps) => (steps.length === 0 ? -1 : sum(steps.map(({ now }) => now.connections)));
+  return h(
+    "div",
+    { class: "plots" },
+    plot("Messages", frequency, history, { in: perSecond("published"), out: perSecond("delivered") }),
+    latency("Publish latency", history, "publish"),
+    plot("Connections", count, history, { open }),
   );
 }
