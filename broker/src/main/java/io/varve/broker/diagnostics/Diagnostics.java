@@ -8,7 +8,9 @@ import io.varve.broker.admin.PartitionDescriptions;
 import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.group.GroupOperations;
+import io.varve.broker.mqtt.admin.MqttAdmin;
 import io.varve.broker.queue.admin.QueueAdmin;
+import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.TransactionOperations;
 import io.varve.metadata.machine.FeatureLevels;
@@ -31,12 +33,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
- * Checks the cluster's health, and explains the state of a node, topic, group or queue. A method throws a {@link BrokerException} if it refuses
+ * Checks the cluster's health, and explains the state of a node, topic, group, queue or MQTT client. A method throws a {@link BrokerException} if it refuses
  * before it starts; after that, its future fails with one. Call the methods on a call thread. <i>Thread-safe.</i>
  */
 public final class Diagnostics {
+
+    private static final Duration MQTT_HEALTH_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration MQTT_EXPLAIN_TIMEOUT = Duration.ofSeconds(4);
 
     private final AdminContext context;
     private final GroupOperations groups;
@@ -44,15 +50,25 @@ public final class Diagnostics {
     private final FencedNodeTracker fenced;
     private final CallerNotices callerNotices;
     private final TransactionExplanations openTransactions;
+    private final MqttDiagnostics mqtt;
 
     public Diagnostics(
             AdminContext context,
             GroupOperations groups,
             TransactionOperations transactions,
             QueueAdmin queues,
+            MqttAdmin mqttAdmin,
+            AccessControl access,
             PartitionQueries offsets) {
         this.openTransactions =
                 new TransactionExplanations(transactions, offsets, System::currentTimeMillis, Duration.ofSeconds(1));
+        this.mqtt = new MqttDiagnostics(
+                new MqttDiagnostics.Shards(mqttAdmin::describeShards, mqttAdmin::describeSession),
+                offsets,
+                openTransactions,
+                access,
+                context.calls(),
+                System::currentTimeMillis);
         this.context = context;
         this.groups = groups;
         this.queues = queues;
@@ -68,7 +84,16 @@ public final class Diagnostics {
 
     public CompletableFuture<DescribeClusterResponse> describeCluster(Caller caller, DescribeClusterRequest request) {
         caller.authorize(request);
-        return ClusterSnapshot.take(context).thenCombine(callerNotices.of(caller), this::health);
+        return ClusterSnapshot.take(context).thenCombine(notices(caller), this::health);
+    }
+
+    private CompletableFuture<List<ClusterProblem>> notices(Caller caller) {
+        return callerNotices
+                .of(caller)
+                .thenCombine(
+                        mqtt.notices(caller, context.image().get(), MQTT_HEALTH_TIMEOUT),
+                        (general, ofMqtt) ->
+                                Stream.concat(general.stream(), ofMqtt.stream()).toList());
     }
 
     private DescribeClusterResponse health(ClusterSnapshot cluster, List<ClusterProblem> notices) {
@@ -83,6 +108,13 @@ public final class Diagnostics {
         int subjects = (request.getTopic().isEmpty() ? 0 : 1)
                 + (request.getNodeId() == 0 ? 0 : 1)
                 + (request.getGroup().isEmpty() ? 0 : 1);
+        if (request.hasMqttClientId()) {
+            if (subjects > 0 || request.hasPartition()) {
+                throw AdminErrors.invalid("a request that sets mqtt_client_id must set no other field");
+            }
+            return mqtt.explain(caller, context.image().get(), request.getMqttClientId(), MQTT_EXPLAIN_TIMEOUT)
+                    .thenCombineAsync(ClusterSnapshot.takeIfStale(context), this::withStaleMetadata, context.calls());
+        }
         if (subjects > 1 || (request.hasPartition() && request.getTopic().isEmpty())) {
             throw AdminErrors.invalid(
                     "the request must set at most one of topic, node_id and group, and may set partition"
@@ -105,7 +137,7 @@ public final class Diagnostics {
         }
         return ClusterSnapshot.take(context)
                 .thenCombine(
-                        callerNotices.of(caller),
+                        notices(caller),
                         (cluster, notices) -> request.getNodeId() == 0
                                 ? new Explanations(cluster, fenced).ofCluster(health(cluster, notices))
                                 : new Explanations(cluster, fenced)

@@ -28,7 +28,7 @@ final class QueueExplanations {
     private static final int EXPIRED_LOCKS_MIN = 3;
 
     /** Retention is near when the oldest unfinished record has reached this share of {@code retention.ms}. */
-    private static final double RETENTION_SHARE = 0.8;
+    static final double RETENTION_SHARE = 0.8;
 
     private final QueueDescription queue;
     private final MetadataImage image;
@@ -234,7 +234,7 @@ final class QueueExplanations {
         return HealthCheck.problem(reason, "queue=" + queue.getQueue(), message, UNKNOWN, 0, next);
     }
 
-    private static String count(long number, String noun) {
+    static String count(long number, String noun) {
         return number + " " + noun + (number == 1 ? "" : "s");
     }
 }

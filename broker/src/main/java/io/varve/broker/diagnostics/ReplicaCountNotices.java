@@ -9,6 +9,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.ClusterProblem;
+import io.varve.pubsub.MqttNode;
 import io.varve.queue.state.QueueStates;
 import io.varve.transaction.machine.TransactionSettings;
 import java.util.ArrayList;
@@ -42,6 +43,10 @@ final class ReplicaCountNotices {
         image.topic(QueueStates.TOPIC.name())
                 .flatMap(topic ->
                         internalTopic(topic, nodes, "QUEUE_STATE_TOPIC_FEW_REPLICAS", "queues", "acknowledgements"))
+                .ifPresent(notices::add);
+        image.topic(MqttNode.STATE_TOPIC)
+                .flatMap(topic ->
+                        internalTopic(topic, nodes, "MQTT_STATE_TOPIC_FEW_REPLICAS", "MQTT clients", "sessions"))
                 .ifPresent(notices::add);
         List<TopicImage> below = image.topics().all().stream()
                 .filter(topic -> topic.partitions().stream().anyMatch(ReplicaCountNotices::isBelowMinIsr))

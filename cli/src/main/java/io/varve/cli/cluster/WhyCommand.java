@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "why",
         description = {
-            "Explain the state of the cluster, a node, topic, partition, group or queue.",
+            "Explain the state of the cluster, a node, topic, partition, group, queue or MQTT client.",
             "For each problem, the command shows the cause, how long it has lasted and the next step"
                     + " to take. The exit code is 10 if there is a problem."
         },
@@ -39,7 +39,9 @@ import picocli.CommandLine.Parameters;
             "  varve why 3",
             "  varve why orders:0",
             "  varve why group/billing",
-            "  varve why queue/mailers"
+            "  varve why queue/mailers",
+            "  varve why mqtt",
+            "  varve why mqtt-client/sensor-42"
         })
 public final class WhyCommand implements Callable<Integer> {
     private final Console console;
@@ -56,8 +58,8 @@ public final class WhyCommand implements Callable<Integer> {
             defaultValue = "cluster",
             description = {
                 "The resource to explain: cluster (default), a node id, a topic, TOPIC:PARTITION,"
-                        + " TOPIC/PARTITION, a consumer group or a queue.",
-                "If a name is ambiguous, write node/ID, topic/NAME, group/NAME or queue/NAME.",
+                        + " TOPIC/PARTITION, a consumer group, a queue, mqtt (the MQTT service), or mqtt-client/CLIENT_ID.",
+                "If a name is ambiguous, write node/ID, topic/NAME, group/NAME, queue/NAME or service/mqtt.",
             })
     private String thing = "cluster";
 
@@ -79,6 +81,9 @@ public final class WhyCommand implements Callable<Integer> {
     }
 
     private List<ExplainResponse> explain(VarveClient client) {
+        if (thing.equalsIgnoreCase("service/mqtt")) {
+            return List.of(requireMqtt(client, ""));
+        }
         int slash = thing.indexOf('/');
         String kind = slash < 0 ? "" : thing.substring(0, slash).toLowerCase(Locale.ROOT);
         String name = thing.substring(slash + 1);
@@ -87,11 +92,19 @@ public final class WhyCommand implements Callable<Integer> {
             case "topic" -> List.of(ask(client, topic(name)));
             case "group", "queue" ->
                 List.of(ask(client, ExplainRequest.newBuilder().setGroup(name)));
+            case "mqtt-client" -> {
+                if (name.isEmpty()) {
+                    throw CommandFailure.usage(
+                            "the client id after mqtt-client/ is missing", "list the ids with varve mqtt session list");
+                }
+                yield List.of(requireMqtt(client, name));
+            }
             case "" -> unnamed(client);
             default -> {
                 if (!name.matches("\\d{1,9}")) {
                     throw CommandFailure.usage(
-                            "'" + thing + "' is neither node/N, topic/NAME, group/NAME nor queue/NAME",
+                            "'" + thing
+                                    + "' is neither node/N, topic/NAME, group/NAME, queue/NAME nor mqtt-client/CLIENT_ID",
                             "see varve why --help");
                 }
                 yield List.of(ask(client, topic(thing)));
@@ -109,12 +122,18 @@ public final class WhyCommand implements Callable<Integer> {
         if (thing.indexOf(':') >= 0) {
             return List.of(ask(client, topic(thing)));
         }
+        // Until a cluster uses MQTT, a topic or a group of that name has precedence.
+        Optional<ExplainResponse> mqtt = thing.equalsIgnoreCase("mqtt") ? findMqtt(client, "") : Optional.empty();
+        if (mqtt.isPresent() && isInUse(mqtt.get())) {
+            return List.of(mqtt.get());
+        }
         // A group may be called as the topic that it reads.
         List<ExplainResponse> found = new ArrayList<>();
         find(client, topic(thing)).ifPresent(found::add);
         find(client, ExplainRequest.newBuilder().setGroup(thing))
                 .filter(group -> found.isEmpty() || !lacksCoordinator(group))
                 .ifPresent(found::add);
+        mqtt.filter(service -> found.isEmpty()).ifPresent(found::add);
         if (found.isEmpty()) {
             throw new CommandFailure(
                     ExitStatus.NOT_FOUND,
@@ -123,6 +142,26 @@ public final class WhyCommand implements Callable<Integer> {
                     "list them with varve topic list, varve group list and varve queue list");
         }
         return found;
+    }
+
+    private static ExplainResponse requireMqtt(VarveClient client, String clientId) {
+        return findMqtt(client, clientId)
+                .orElseThrow(() -> new CommandFailure(
+                        ExitStatus.FAILURE,
+                        "UNSUPPORTED_VERSION",
+                        "the node that answered runs a release without MQTT",
+                        "upgrade all nodes, and then run varve cluster upgrade"));
+    }
+
+    /** A node of a release without MQTT ignores the client id, and explains the cluster instead. */
+    private static Optional<ExplainResponse> findMqtt(VarveClient client, String clientId) {
+        return Optional.of(ask(client, ExplainRequest.newBuilder().setMqttClientId(clientId)))
+                .filter(answer -> answer.getSummary().startsWith("MQTT "));
+    }
+
+    private static boolean isInUse(ExplainResponse mqtt) {
+        return mqtt.getNoticesList().stream()
+                .noneMatch(notice -> notice.getReason().equals("MQTT_NOT_USED"));
     }
 
     /** Without its coordinator, it is unknown whether the group exists. */
