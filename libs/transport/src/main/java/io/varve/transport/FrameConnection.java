@@ -7,7 +7,6 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelProgressiveFuture;
 import io.netty.channel.ChannelProgressiveFutureListener;
-import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
@@ -40,8 +39,7 @@ public final class FrameConnection {
 
     /** What the client has shown, see {@link ClientCertificates#shown}; known from its first frame on. */
     public List<X509Certificate> certificates() {
-        SslHandler tls = channel.pipeline().get(SslHandler.class);
-        return ClientCertificates.shown(tls == null ? null : tls.engine().getSession());
+        return SocketServer.certificates(channel);
     }
 
     public ByteBufAllocator allocator() {
