@@ -84,6 +84,10 @@ public final class DataPlane {
         return producerIds;
     }
 
+    public MemoryBudget budget(MemoryBudget.Kind kind) {
+        return kind == MemoryBudget.Kind.PRODUCE ? produceBudget : readBudget;
+    }
+
     public List<MemoryBudget> budgets() {
         return List.of(produceBudget, readBudget);
     }

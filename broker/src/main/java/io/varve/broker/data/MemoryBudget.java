@@ -149,7 +149,7 @@ public final class MemoryBudget {
     }
 
     /** @param wake runs under the budget's lock when a refused account should ask again; it must only enqueue */
-    synchronized Account open(Supplier<Caller> client, Runnable wake) {
+    public synchronized Account open(Supplier<Caller> client, Runnable wake) {
         Account account = new Account(client, wake);
         accounts.add(account);
         return account;
@@ -196,7 +196,7 @@ public final class MemoryBudget {
     }
 
     /** What one connection holds. */
-    final class Account {
+    public final class Account {
         private final Supplier<Caller> client;
         private final Runnable wake;
         private volatile long heldBytes; // volatile: written under the lock, read without it
@@ -219,7 +219,7 @@ public final class MemoryBudget {
          * @param maxBytes what it may hold below the soft limit
          * @param shareBytes what it may hold above the soft limit
          */
-        long admit(long maxBytes, long shareBytes) {
+        public long admit(long maxBytes, long shareBytes) {
             synchronized (MemoryBudget.this) {
                 long allowed = (isPlentiful() ? maxBytes : Math.min(maxBytes, shareBytes)) - heldBytes;
                 if (allowed > 0 && (usedBytes >= limitBytes || !(hasTurn || queue.isEmpty()))) {
@@ -236,14 +236,14 @@ public final class MemoryBudget {
             }
         }
 
-        void charge(long bytes) {
+        public void charge(long bytes) {
             synchronized (MemoryBudget.this) {
                 heldBytes += bytes;
                 usedBytes += bytes;
             }
         }
 
-        void release(long bytes) {
+        public void release(long bytes) {
             synchronized (MemoryBudget.this) {
                 charge(-bytes);
                 if (isClosed && heldBytes == 0) {
@@ -287,7 +287,7 @@ public final class MemoryBudget {
         }
 
         /** What is still charged stays charged until it is released. */
-        void close() {
+        public void close() {
             synchronized (MemoryBudget.this) {
                 isClosed = true;
                 leaveQueue();

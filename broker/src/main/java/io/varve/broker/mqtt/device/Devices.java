@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.mqtt.device;
+
+import com.google.protobuf.ByteString;
+import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.MemoryBudget;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.listener.ListenerPolicy;
+import io.varve.broker.security.Authentication;
+import io.varve.broker.security.Caller;
+import io.varve.broker.security.Origin;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.v1.MqttMessage;
+import io.varve.pubsub.device.ReasonCodes;
+import java.net.InetAddress;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Admits the MQTT clients of all listeners of one node. No method blocks. <i>Thread-safe.</i> */
+public final class Devices {
+    /** Sockets beyond the limit of connections, so that their clients can be told why they are refused. */
+    private static final int SPARE_SOCKETS = 1_000;
+
+    private static final int LOGINS_MAX = 500;
+
+    final DeviceSessions sessions;
+    final Supplier<MetadataImage> image;
+    final MemoryBudget produceBudget;
+    final Semaphore connections;
+    final SystemTopics systemTopics;
+    private final DeviceLimits limits;
+    private final Authentication authentication;
+    private final DeviceObserver observer;
+    private final DeviceBuffers input;
+    private final DeviceBuffers output;
+    private final AtomicInteger sockets = new AtomicInteger();
+    private final AtomicInteger logins = new AtomicInteger();
+
+    public Devices(
+            DeviceLimits limits,
+            DeviceSessions sessions,
+            Authentication authentication,
+            DataPlane data,
+            Supplier<MetadataImage> image,
+            DeviceObserver observer) {
+        this.limits = limits;
+        this.sessions = sessions;
+        this.authentication = authentication;
+        this.image = image;
+        this.observer = observer;
+        this.connections = new Semaphore(limits.connections());
+        this.systemTopics = new SystemTopics(sessions, observer);
+        this.produceBudget = data.budget(MemoryBudget.Kind.PRODUCE);
+        this.input = new DeviceBuffers(produceBudget, data.limits(), limits.packetBytes());
+        this.output = new DeviceBuffers(data.budget(MemoryBudget.Kind.READ), data.limits(), limits.packetBytes());
+    }
+
+    /** What a client has presented. The user and the password are null if its CONNECT has none. */
+    public record Login(
+            ListenerPolicy policy,
+            InetAddress address,
+            List<X509Certificate> certificates,
+            @Nullable String user,
+            @Nullable ByteString password) {}
+
+    public DeviceLimits limits() {
+        return limits;
+    }
+
+    public DeviceObserver observer() {
+        return observer;
+    }
+
+    public DeviceBuffers input() {
+        return input;
+    }
+
+    public DeviceBuffers output() {
+        return output;
+    }
+
+    /** Returns the current values of the topics under {@code $SYS/broker}. */
+    public List<MqttMessage> brokerTopics() {
+        return systemTopics.broker();
+    }
+
+    /** Counts a new socket, and returns whether it may stay. {@link #socketClosed} must follow in either case. */
+    public boolean socketOpened() {
+        observer.opened();
+        return sockets.incrementAndGet() - SPARE_SOCKETS <= limits.connections();
+    }
+
+    public void socketClosed(DeviceObserver.Disconnect reason) {
+        sockets.decrementAndGet();
+        observer.closed(reason);
+    }
+
+    /** Whether another login may start. Otherwise the listener leaves the CONNECT unread for now. */
+    public boolean takesLogin() {
+        return logins.get() < LOGINS_MAX;
+    }
+
+    /** Authenticates a client, and waits until MQTT is available. Completes on any thread; {@link DeviceRefusal#of} translates a failure. */
+    public CompletableFuture<Device> login(Login login, String clientId) {
+        logins.incrementAndGet();
+        return CompletableFuture.completedFuture(login)
+                .thenCompose(this::authenticate)
+                .whenComplete((caller, failure) -> logins.decrementAndGet())
+                .thenCompose(caller -> sessions.ready()
+                        .thenApply(ready -> new Device(this, caller.during("MQTT", clientId, Duration.ZERO))));
+    }
+
+    private CompletableFuture<Caller> authenticate(Login login) {
+        Origin origin = new Origin(login.policy().name(), login.address());
+        String user = login.user();
+        ByteString password = login.password();
+        // Many devices always send a user name. Where anonymous clients are welcome, one that names no user is ignored.
+        if (user != null
+                && password != null
+                && (login.policy().requiresLogin()
+                        || image.get().security().user(user).isPresent())) {
+            if (!login.policy().tls() && !login.address().isLoopbackAddress()) {
+                throw new DeviceRefusal(
+                        ReasonCodes.NOT_AUTHORIZED,
+                        "the password was sent unencrypted and was not checked: use a listener with TLS");
+            }
+            return authentication.byPassword(user, password.toStringUtf8(), origin);
+        }
+        if (!login.certificates().isEmpty()) {
+            try {
+                return CompletableFuture.completedFuture(authentication.byCertificate(login.certificates(), origin));
+            } catch (BrokerException e) {
+                throw new DeviceRefusal(
+                        ReasonCodes.NOT_AUTHORIZED, DeviceRefusal.of(e).why());
+            }
+        }
+        if (login.policy().requiresLogin()) {
+            throw new DeviceRefusal(
+                    ReasonCodes.NOT_AUTHORIZED,
+                    "this listener requires authentication: send a user name and a password, or a client certificate");
+        }
+        return CompletableFuture.completedFuture(authentication.anonymous(origin));
+    }
+}

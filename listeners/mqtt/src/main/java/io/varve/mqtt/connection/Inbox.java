@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mqtt.connection;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.varve.broker.mqtt.device.DeviceBuffers;
+import org.jspecify.annotations.Nullable;
+
+/** The bytes of one connection that have not been parsed. It holds no buffer between packets. */
+final class Inbox {
+    private static final int SMALL_BYTES = 1024;
+
+    private final Turns turns;
+    private final DeviceBuffers buffers;
+    private final Runnable onEvicted;
+    private ByteBuf bytes = Unpooled.EMPTY_BUFFER;
+    private DeviceBuffers.@Nullable Share share;
+    private boolean borrowed; // The buffer is the socket's, and may be a slice of a much larger one.
+    private boolean reserved;
+    private boolean progressed;
+    private long progressNanos;
+
+    Inbox(Turns turns, DeviceBuffers buffers, Runnable onEvicted) {
+        this.turns = turns;
+        this.buffers = buffers;
+        this.onEvicted = onEvicted;
+    }
+
+    ByteBuf bytes() {
+        return bytes;
+    }
+
+    void add(ByteBuf more) {
+        if (!reserved) { // A trickle must not keep a reservation alive.
+            progressNanos = turns.nanos;
+        }
+        if (!bytes.isReadable()) {
+            bytes.release();
+            bytes = more;
+            borrowed = true;
+            return;
+        }
+        try {
+            if (borrowed || bytes.writableBytes() < more.readableBytes()) {
+                moveTo(bytes.readableBytes() + Math.max(more.readableBytes(), bytes.readableBytes() / 2));
+            }
+            bytes.writeBytes(more);
+        } finally {
+            more.release();
+        }
+    }
+
+    /** Returns the next packet, which is valid until the next call. */
+    ByteBuf take(int packetBytes) {
+        progressed = true;
+        progressNanos = turns.nanos;
+        if (reserved) {
+            reserved = false;
+            share().reserve(0);
+        }
+        return bytes.readSlice(packetBytes);
+    }
+
+    /** Whether the rest of an incomplete packet may be read now. */
+    boolean mayComplete(int packetBytes) {
+        if (reserved || packetBytes <= SMALL_BYTES || !buffers.isScarce()) {
+            return true;
+        }
+        reserved = share().reserve(packetBytes);
+        return reserved;
+    }
+
+    /**
+     * Accounts for what is left, and returns whether the client has stalled within a packet.
+     *
+     * @param paused whether the node has kept the client waiting
+     */
+    boolean endTurn(boolean paused, int aliasBytes) {
+        if (!bytes.isReadable()) {
+            bytes.release();
+            bytes = Unpooled.EMPTY_BUFFER;
+        } else if (borrowed || bytes.readableBytes() < bytes.capacity() / 4) {
+            moveTo(bytes.readableBytes());
+        }
+        int held = bytes.capacity() + turns.wire.bufferedBytes() + (aliasBytes > SMALL_BYTES ? aliasBytes : 0);
+        if (held == 0) {
+            close();
+            return false;
+        }
+        share().update(held, progressed);
+        progressed = false;
+        if (paused) {
+            progressNanos = turns.nanos;
+        }
+        return !paused && bytes.isReadable() && turns.stalled(progressNanos, buffers);
+    }
+
+    void close() {
+        bytes.release();
+        bytes = Unpooled.EMPTY_BUFFER;
+        if (share != null) {
+            share.close();
+            share = null;
+        }
+    }
+
+    private void moveTo(int capacity) {
+        ByteBuf next = turns.wire.allocator().buffer(capacity).writeBytes(bytes);
+        bytes.release();
+        bytes = next;
+        borrowed = false;
+    }
+
+    private DeviceBuffers.Share share() {
+        if (share == null) {
+            share = buffers.open(onEvicted);
+        }
+        return share;
+    }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mqtt.packet;
+
+import static io.varve.broker.mqtt.device.DeviceRefusal.malformed;
+import static io.varve.broker.mqtt.device.DeviceRefusal.protocolError;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.mqtt.MqttMessageType;
+import io.netty.handler.codec.mqtt.MqttVersion;
+import io.varve.broker.mqtt.device.DeviceRefusal;
+import java.util.Set;
+
+/**
+ * Checks the structure of a packet before Netty decodes it. Netty's decoder reports no reason codes, and its result no longer shows repeated
+ * properties or reserved bits.
+ */
+final class PacketChecks {
+    /** A property or filter of a few bytes becomes objects of over a hundred, so their number is limited too. */
+    private static final int ITEMS_MAX = 1_000;
+
+    private static final int DUP = 8;
+    private static final Set<Integer> PUBLISH_REASONS = Set.of(0, 0x10, 0x80, 0x83, 0x87, 0x90, 0x91, 0x97, 0x99);
+    private static final Set<Integer> RELEASE_REASONS = Set.of(0, 0x92);
+
+    private final Fields fields;
+    private final boolean v5;
+
+    private PacketChecks(Fields fields, boolean v5) {
+        this.fields = fields;
+        this.v5 = v5;
+    }
+
+    /** Throws a {@link DeviceRefusal} for an invalid packet, and clears the flags that only MQTT 3.1 allows. */
+    static void check(FixedHeader header, ByteBuf packet, MqttVersion version) {
+        int start = packet.readerIndex();
+        boolean v5 = version == MqttVersion.MQTT_5;
+        if (v5) {
+            new Fields(packet, start + 1, packet.writerIndex()).variableInteger();
+        }
+        int flags = switch (header.type()) {
+            case PUBLISH -> header.flags();
+            case PUBREL, SUBSCRIBE, UNSUBSCRIBE -> 2;
+            default -> 0;
+        };
+        if (header.flags() != flags) {
+            if (version != MqttVersion.MQTT_3_1) {
+                throw malformed("the flags of " + header.type() + " are " + header.flags() + ", and must be " + flags);
+            }
+            packet.setByte(start, header.type().value() << 4 | flags);
+        }
+        new PacketChecks(new Fields(packet, start + header.headerBytes(), packet.writerIndex()), v5).body(header);
+    }
+
+    static void checkCount(int count, String items) {
+        if (count > ITEMS_MAX) {
+            throw new DeviceRefusal(
+                    DeviceRefusal.PACKET_TOO_LARGE, "the packet has more than " + ITEMS_MAX + " " + items);
+        }
+    }
+
+    private void body(FixedHeader header) {
+        switch (header.type()) {
+            case CONNECT -> connect();
+            case PUBLISH -> publish(header);
+            case PUBACK, PUBREC -> acknowledgement(PUBLISH_REASONS);
+            case PUBREL, PUBCOMP -> acknowledgement(RELEASE_REASONS);
+            case SUBSCRIBE -> filters(Property.Place.SUBSCRIBE);
+            case UNSUBSCRIBE -> filters(Property.Place.UNSUBSCRIBE);
+            case DISCONNECT -> reason(Property.Place.DISCONNECT);
+            case PINGREQ -> {}
+            default -> throw protocolError("the client must not send " + header.type());
+        }
+        if (header.type() != MqttMessageType.PUBLISH && fields.hasMore()) {
+            throw malformed(header.type() + " has bytes after its last field");
+        }
+    }
+
+    private void connect() {
+        fields.text();
+        fields.oneByte();
+        int flags = fields.oneByte();
+        boolean will = (flags & 0x04) != 0;
+        boolean password = (flags & 0x40) != 0;
+        boolean user = (flags & 0x80) != 0;
+        if ((flags & 1) != 0) {
+            throw malformed("the reserved flag of CONNECT is set");
+        }
+        if (will ? (flags & 0x18) == 0x18 : (flags & 0x38) != 0) {
+            throw malformed(will ? "the will's QoS is 3" : "CONNECT has a will's QoS or RETAIN flag, but no will");
+        }
+        if (password && !user && !v5) {
+            throw malformed("CONNECT has a password, but no user name");
+        }
+        fields.twoBytes();
+        properties(Property.Place.CONNECT);
+        fields.text();
+        if (will) {
+            properties(Property.Place.WILL);
+            fields.text();
+            fields.binary();
+        }
+        if (user) {
+            fields.text();
+        }
+        if (password) {
+            fields.binary();
+        }
+    }
+
+    private void publish(FixedHeader header) {
+        if (header.qos() == 3) {
+            throw malformed("the QoS of PUBLISH is 3");
+        }
+        if (header.qos() == 0 && (header.flags() & DUP) != 0) {
+            throw malformed("a PUBLISH of QoS 0 has the DUP flag");
+        }
+        fields.text();
+        if (header.qos() > 0) {
+            packetId();
+        }
+        properties(Property.Place.PUBLISH);
+    }
+
+    private void acknowledgement(Set<Integer> reasons) {
+        packetId();
+        int reason = reason(Property.Place.ACKNOWLEDGEMENT);
+        if (!reasons.contains(reason)) {
+            throw protocolError("the acknowledgement has the invalid reason code " + reason);
+        }
+    }
+
+    private int reason(Property.Place place) {
+        int reason = v5 && fields.hasMore() ? fields.oneByte() : 0;
+        if (fields.hasMore()) {
+            properties(place);
+        }
+        return reason;
+    }
+
+    private void filters(Property.Place place) {
+        packetId();
+        properties(place);
+        if (!fields.hasMore()) {
+            throw protocolError(place + " has no topic filter");
+        }
+        for (int count = 1; fields.hasMore(); count++) {
+            checkCount(count, "topic filters");
+            fields.text();
+            int options = place == Property.Place.SUBSCRIBE ? fields.oneByte() : 0;
+            if ((options & (v5 ? 0xC0 : 0xFC)) != 0) {
+                throw malformed("a subscription has reserved options");
+            }
+            if ((options & 3) == 3 || (options & 0x30) == 0x30) {
+                throw protocolError("the QoS or the Retain Handling of a subscription is 3");
+            }
+        }
+    }
+
+    private void packetId() {
+        if (fields.twoBytes() == 0) {
+            throw protocolError("the packet id is 0");
+        }
+    }
+
+    private void properties(Property.Place place) {
+        if (v5) {
+            Property.checkAll(fields.properties(), place);
+        }
+    }
+}
