@@ -33,7 +33,7 @@ public final class CommandHelp {
             Map.entry("Produce and consume", List.of("produce", "consume", "bench")),
             Map.entry(
                     "Manage topics, consumer groups, queues and transactions",
-                    List.of("topic", "partition", "group", "queue", "transaction", "config")),
+                    List.of("topic", "partition", "group", "queue", "mqtt", "transaction", "config")),
             Map.entry("Operate a cluster", List.of("cluster", "why", "broker", "quorum", "reassign", "kubernetes")),
             Map.entry("Manage security", List.of("user", "acl", "quota", "cert")),
             Map.entry("Run and inspect a node", List.of("node", "debug")),

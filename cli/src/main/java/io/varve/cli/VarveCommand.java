@@ -15,6 +15,7 @@ import io.varve.cli.demo.DemoCommand;
 import io.varve.cli.group.GroupCommand;
 import io.varve.cli.kubernetes.KubernetesCommand;
 import io.varve.cli.local.LocalCommand;
+import io.varve.cli.mqtt.MqttCommand;
 import io.varve.cli.partition.PartitionCommand;
 import io.varve.cli.profile.ProfileCommand;
 import io.varve.cli.queue.QueueCommand;
@@ -51,6 +52,7 @@ import picocli.CommandLine.ScopeType;
             PartitionCommand.class,
             GroupCommand.class,
             QueueCommand.class,
+            MqttCommand.class,
             TransactionCommand.class,
             ConfigCommand.class,
             ClusterCommand.class,

@@ -99,6 +99,12 @@ public interface Admin {
                 "transactions is not supported by this implementation of Admin: use VarveClient.admin()");
     }
 
+    /** Returns the operations for the routes, sessions and retained messages of MQTT. */
+    default AdminMqtt mqtt() {
+        throw new UnsupportedOperationException(
+                "mqtt is not supported by this implementation of Admin: use VarveClient.admin()");
+    }
+
     /** Returns the operations for queues and their dead letters. */
     default AdminQueues queues() {
         throw new UnsupportedOperationException(

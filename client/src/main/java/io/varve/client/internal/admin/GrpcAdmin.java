@@ -6,6 +6,7 @@ import io.varve.client.Admin;
 import io.varve.client.AdminCluster;
 import io.varve.client.AdminConfigs;
 import io.varve.client.AdminGroups;
+import io.varve.client.AdminMqtt;
 import io.varve.client.AdminPlacement;
 import io.varve.client.AdminQueues;
 import io.varve.client.AdminTransactions;
@@ -28,6 +29,7 @@ import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.client.internal.messages.ConfigMessages;
 import io.varve.client.internal.messages.GroupMessages;
+import io.varve.client.internal.messages.MqttMessages;
 import io.varve.client.internal.messages.PlacementMessages;
 import io.varve.client.internal.messages.QueueMessages;
 import io.varve.client.internal.messages.TopicMessages;
@@ -64,6 +66,8 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     private final AdminTransactions transactions;
     private final QueueMessages queueMessages;
     private final AdminQueues queues;
+    private final MqttMessages mqttMessages;
+    private final AdminMqtt mqtt;
 
     public GrpcAdmin(ClientContext context) {
         this.context = context;
@@ -77,6 +81,8 @@ public final class GrpcAdmin implements Admin, AdminMessages {
         this.transactions = new GrpcTransactions(context, transactionMessages);
         this.queueMessages = new QueueMessages(context);
         this.queues = new GrpcQueues(context, queueMessages);
+        this.mqttMessages = new MqttMessages(context);
+        this.mqtt = new GrpcMqtt(context, mqttMessages);
         this.cluster = new GrpcCluster(context, clusterMessages);
         this.configs = new GrpcConfigs(context, configMessages);
         this.groups = new GrpcGroups(context, groupMessages);
@@ -106,6 +112,16 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     @Override
     public AdminTransactions transactions() {
         return transactions;
+    }
+
+    @Override
+    public AdminMqtt mqtt() {
+        return mqtt;
+    }
+
+    @Override
+    public MqttMessages mqttMessages() {
+        return mqttMessages;
     }
 
     @Override

@@ -18,6 +18,8 @@ public interface AdminMessages {
 
     GroupMessages groupMessages();
 
+    MqttMessages mqttMessages();
+
     PlacementMessages placementMessages();
 
     QueueMessages queueMessages();

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.mqtt;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.Confirmation;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.Failures;
+import io.varve.client.VarveClient;
+import io.varve.proto.MqttFilters;
+import io.varve.proto.v1.DeleteMqttRetainedRequest;
+import io.varve.proto.v1.DeleteMqttRetainedResponse;
+import io.varve.proto.v1.ListMqttRetainedResponse;
+import io.varve.proto.v1.MqttDeletion;
+import io.varve.proto.v1.MqttRetainedListing;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "delete",
+        aliases = "rm",
+        description = {"Delete retained messages.", "Their records remain in the log, and subscribers are not notified."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  varve mqtt retained delete dev/42/status", "  varve mqtt retained delete 'dev/42/#'"})
+final class RetainedDelete extends MqttSubcommand {
+    @Mixin
+    private Confirmation confirmation = new Confirmation();
+
+    @Parameters(paramLabel = "FILTER", arity = "1..*", description = "MQTT topic names or topic filters.")
+    private List<String> filters = List.of();
+
+    RetainedDelete(Console console) {
+        super(console);
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        for (String filter : filters) {
+            String problem = MqttFilters.filterProblem(filter);
+            if (problem != null) {
+                throw CommandFailure.usage(
+                        MqttReport.word(filter) + " is not an MQTT topic filter: " + problem,
+                        "use a name such as dev/42/status, or a filter such as 'dev/+/status'");
+            }
+        }
+        try (VarveClient client = connection.client(console)) {
+            List<String> names = filters.stream()
+                    .flatMap(filter -> namesOf(client, filter))
+                    .distinct()
+                    .toList();
+            if (!confirmation.given(console, "This deletes " + MqttReport.some("retained message", names) + ".")) {
+                return declined();
+            }
+            List<MqttDeletion> results = deleteAll(names, part -> {
+                var request = DeleteMqttRetainedRequest.newBuilder().addAllTopics(part);
+                return ask(client, mqtt -> mqtt.deleteRetained(request.build())).getResultsList();
+            });
+            return finishDeletions(DeleteMqttRetainedResponse.newBuilder().addAllResults(results), results);
+        }
+    }
+
+    /** Expands a filter before the question, so that only the confirmed names are deleted. */
+    private Stream<String> namesOf(VarveClient client, String filter) {
+        if (!MqttFilters.hasWildcard(filter)) {
+            return Stream.of(filter);
+        }
+        ListMqttRetainedResponse found = ask(client, mqtt -> mqtt.listRetained(filter, Integer.MAX_VALUE));
+        if (found.getErrorsCount() > 0) {
+            throw Failures.of(found.getErrors(0));
+        }
+        if (found.getMessagesCount() == 0) {
+            throw new CommandFailure(
+                    ExitStatus.NOT_FOUND,
+                    "RESOURCE_NOT_FOUND",
+                    "no retained message matches " + MqttReport.word(filter) + ", so nothing was deleted",
+                    "list the retained messages with varve mqtt retained list");
+        }
+        return found.getMessagesList().stream().map(MqttRetainedListing::getTopic);
+    }
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.mqtt;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.client.MqttRoute;
+import io.varve.proto.MqttFilters;
+import io.varve.proto.v1.AddMqttRouteRequest;
+import io.varve.proto.v1.AddMqttRouteResponse;
+import io.varve.proto.v1.MqttDirection;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "add",
+        aliases = "create",
+        description = {
+            "Map MQTT topics to an existing topic of the log.",
+            "A record's key is the MQTT topic name, or the level that {key} matches. A narrower route"
+                    + " takes precedence over a wider one. Devices receive only the records that are appended"
+                    + " from now on.",
+            "A route opens its topic to devices. It needs ALTER on the cluster, and on the topic WRITE"
+                    + " for the direction in and READ for the direction out."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  # Store telemetry with the device as the key, without delivering it.",
+            "  varve mqtt route add 'dev/{key}/telemetry/#' telemetry --direction in",
+            "  # Deliver a record with the key 42 as dev/42/cmd.",
+            "  varve mqtt route add 'dev/{key}/cmd' commands --direction out"
+        })
+final class RouteAdd extends MqttSubcommand {
+    @Parameters(
+            index = "0",
+            paramLabel = "FILTER",
+            description = "An MQTT topic filter, in quotes. One level may be {key}, which matches like +.")
+    private String filter = "";
+
+    @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic of the log.")
+    private String topic = "";
+
+    @Option(
+            names = "--direction",
+            paramLabel = "in|out|both",
+            description =
+                    "Whether devices publish to the topic (in), receive its records (out), or both (the default).")
+    private MqttRoute.Direction direction = MqttRoute.Direction.BOTH;
+
+    @Option(
+            names = "--force",
+            description = "Accept a compacted topic or one with durability=written, which weakens QoS 1 and 2.")
+    private boolean force;
+
+    RouteAdd(Console console) {
+        super(console);
+    }
+
+    @Override
+    public Integer call() {
+        if (topic.contains("/") || MqttFilters.hasWildcard(topic)) {
+            throw CommandFailure.usage(
+                    MqttReport.word(topic) + " is an MQTT topic filter, not the name of a topic of the log",
+                    "give the filter first: varve mqtt route add FILTER TOPIC");
+        }
+        var request = AddMqttRouteRequest.newBuilder()
+                .setFilter(filter)
+                .setTopic(topic)
+                .setDirection(MqttDirection.valueOf("MQTT_DIRECTION_" + direction))
+                .setForce(force);
+        AddMqttRouteResponse answer = ask(mqtt -> mqtt.addRoute(request.build()));
+        print(
+                answer,
+                () -> "added the route " + MqttReport.word(filter) + " for topic " + topic + ", direction "
+                        + MqttReport.direction(answer.getRoute()) + "\n");
+        return ExitStatus.OK.code();
+    }
+}

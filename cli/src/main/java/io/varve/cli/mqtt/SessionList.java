@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.mqtt;
+
+import io.varve.cli.Console;
+import io.varve.proto.v1.ListMqttSessionsResponse;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "list",
+        aliases = "ls",
+        description = {
+            "List sessions and shared subscriptions.",
+            "IN-FLIGHT messages were sent and are not acknowledged. PENDING ones wait to be sent; a + means"
+                    + " that more wait in the log."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  varve mqtt session list",
+            "  varve mqtt session list sensor- --limit 20",
+            "  varve mqtt session list '$share/' -o json"
+        })
+final class SessionList extends MqttSubcommand {
+    @Mixin
+    private ListLimit limit = new ListLimit();
+
+    @Parameters(
+            paramLabel = "PREFIX",
+            arity = "0..1",
+            description = "List only the client ids that begin with this text.")
+    private String prefix = "";
+
+    SessionList(Console console) {
+        super(console);
+    }
+
+    @Override
+    public Integer call() {
+        int most = limit.value();
+        ListMqttSessionsResponse answer = ask(mqtt -> mqtt.listSessions(prefix, most));
+        print(answer, () -> MqttReport.sessions(answer.getSessionsList(), System.currentTimeMillis()));
+        return finishList(!answer.getNextPageToken().isEmpty(), answer.getErrorsList());
+    }
+}
