@@ -53,12 +53,14 @@ final class ClusterStart {
             if (!Files.exists(config)) {
                 Files.writeString(
                         config,
-                        NodeFile.text(node, local.data(node.id()), state.voters(), createsTopics())
+                        NodeFile.text(node, local.data(node.id()), state.voters(), createsTopics(), listeners())
                                 + security.settings());
             }
             state = state.with(LocalNode.stopped(node.id(), node.portBase()));
+            for (OptionalListener listener : NodeFile.listeners(config)) {
+                noteIfTaken(node, listener);
+            }
         }
-        dead.forEach(this::noteKafkaPort);
         state = state.in(local.root());
         // Remembered before anything is made, so that a failed start can be wiped too.
         local.save(state);
@@ -85,12 +87,19 @@ final class ClusterStart {
         return !Files.exists(first) || NodeFile.createsTopics(first);
     }
 
+    /** A node that joins opens no kind of port that the first node does not have. */
+    private Set<OptionalListener> listeners() throws IOException {
+        Path first = local.config(state.nodes().get(0).id());
+        return Files.exists(first) ? NodeFile.listeners(first) : Set.of(OptionalListener.values());
+    }
+
     /** What a node can do without is no reason to refuse it. */
-    private void noteKafkaPort(LocalNode node) {
-        OptionalInt port = node.addresses().kafkaPort();
+    private void noteIfTaken(LocalNode node, OptionalListener listener) {
+        OptionalInt port = node.addresses().port(listener);
         if (port.isPresent() && !PortOwner.isFree(port.getAsInt())) {
             console.err()
-                    .println("note: node " + node.id() + " runs without its Kafka listener: port " + port.getAsInt()
+                    .println("note: node " + node.id() + " runs without its " + listener.title + " listener: port "
+                            + port.getAsInt()
                             + " is in use by "
                             + PortOwner.of(port.getAsInt()).map(PortOwner::name).orElse("another process"));
         }

@@ -42,9 +42,9 @@ record LocalNode(
         }
     }
 
-    /** The address for Kafka clients. Empty unless the node's process listens there: another program may hold the port, such as Kafka itself. */
-    Optional<String> kafkaAddress() {
-        return addresses().kafkaPort().stream()
+    /** The listener's address. Empty unless the node's process listens there: another program may hold the port, such as Kafka itself. */
+    Optional<String> address(OptionalListener listener) {
+        return addresses().port(listener).stream()
                 .filter(port -> isAlive() && PortOwner.isListening(pid, port))
                 .mapToObj(port -> "localhost:" + port)
                 .findFirst();

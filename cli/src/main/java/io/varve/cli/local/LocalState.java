@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.local;
 
+import static io.varve.cli.local.NodeAddresses.PORTS_BETWEEN_NODES;
+
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.nio.ByteBuffer;
@@ -29,7 +31,6 @@ record LocalState(
         @JsonProperty("nodes") List<LocalNode> nodes,
         @JsonProperty("directory") @Nullable String directory,
         @JsonProperty("firstNodes") @Nullable Integer firstNodes) {
-    private static final int PORTS_BETWEEN_NODES = 100;
 
     LocalState {
         nodes = List.copyOf(nodes);

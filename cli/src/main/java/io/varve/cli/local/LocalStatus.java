@@ -48,7 +48,8 @@ final class LocalStatus implements Callable<Integer> {
                     new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(Map.of("nodes", all)));
             return ExitStatus.OK.code();
         }
-        Table table = new Table(">NODE", "STATE", ">PID", "PUBLIC", "PEER", "RAFT", "HTTP", "DIRECTORY", "KAFKA");
+        Table table = new Table(
+                ">NODE", "STATE", ">PID", "PUBLIC", "PEER", "RAFT", "HTTP", "DIRECTORY", "KAFKA", "MQTT", "MQTT-WS");
         for (LocalNode node : nodes) {
             Map<String, String> addresses = node.addresses().all();
             table.row(
@@ -60,7 +61,9 @@ final class LocalStatus implements Callable<Integer> {
                     String.valueOf(addresses.get("raft")),
                     String.valueOf(addresses.get("http")),
                     local.nodeDirectory(node.id()),
-                    node.kafkaAddress().orElse("-"));
+                    node.address(OptionalListener.KAFKA).orElse("-"),
+                    node.address(OptionalListener.MQTT).orElse("-"),
+                    node.address(OptionalListener.MQTT_WS).orElse("-"));
         }
         console.print(table.render());
         return ExitStatus.OK.code();
@@ -73,7 +76,9 @@ final class LocalStatus implements Callable<Integer> {
         map.put("pid", node.isAlive() ? node.pid() : 0);
         map.put("state", NodeState.of(node, new LocalSecurity(local)).toString());
         Map<String, String> addresses = new LinkedHashMap<>(node.addresses().all());
-        node.kafkaAddress().ifPresent(address -> addresses.put("kafka", address));
+        for (OptionalListener listener : OptionalListener.values()) {
+            node.address(listener).ifPresent(address -> addresses.put(listener.jsonName, address));
+        }
         map.put("addresses", addresses);
         map.put("directory", local.nodeDirectory(node.id()).toString());
         map.put("log", local.log(node.id()).toString());

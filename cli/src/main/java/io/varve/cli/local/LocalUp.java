@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.local;
 
+import static io.varve.cli.local.NodeAddresses.MAX_NODES;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
@@ -36,7 +38,6 @@ import picocli.CommandLine.Option;
         })
 final class LocalUp implements Callable<Integer> {
     private static final int DEFAULT_NODES = 3;
-    private static final int MAX_NODES = 9;
 
     /** On a machine that is busy with something else; a node that fails ends the command at once. */
     static final Duration LIMIT = Duration.ofMinutes(5);
@@ -58,8 +59,9 @@ final class LocalUp implements Callable<Integer> {
             names = "--port-base",
             paramLabel = "PORT",
             description =
-                    "The client port of the first node. That node uses the ports up to PORT+9, and PORT+1921 for Kafka clients. Each further node adds"
-                            + " 100 (default: " + NodeAddresses.DEFAULT_PORT_BASE
+                    "The client port of the first node. That node uses the ports up to PORT+9, and PORT+1921 for Kafka clients. MQTT is at PORT+3 and, over"
+                            + " WebSocket, PORT+4; with the default port, it is at 1883 and 8083. Each further node adds 100 (default: "
+                            + NodeAddresses.DEFAULT_PORT_BASE
                             + ", or the port that the cluster was created with).")
     private @Nullable Integer portBase;
 
@@ -115,12 +117,10 @@ final class LocalUp implements Callable<Integer> {
         Profiles profiles = new Profiles(console);
         console.println("console: " + (security.isOn() ? "https" : "http") + "://localhost:"
                 + up.nodes().get(0).addresses().httpPort());
-        List<String> kafka = up.nodes().stream()
-                .flatMap(node -> node.kafkaAddress().stream())
-                .toList();
-        if (!kafka.isEmpty()) {
-            console.println("Kafka clients: bootstrap.servers=" + String.join(",", kafka));
-        }
+        String tls = security.isOn() ? "s" : "";
+        printAddresses(up, OptionalListener.KAFKA, "Kafka clients: bootstrap.servers=", "%s", ",");
+        printAddresses(up, OptionalListener.MQTT, "MQTT clients: ", "mqtt" + tls + "://%s", " ");
+        printAddresses(up, OptionalListener.MQTT_WS, "MQTT over WebSocket: ", "ws" + tls + "://%s/mqtt", " ");
         String own = security.isOn() ? security.saveProfile(profiles, up.bootstrap()) : "";
         if (security.isOn()) {
             console.println("the credentials are in the profile " + own
@@ -134,6 +134,18 @@ final class LocalUp implements Callable<Integer> {
                 .ifPresent(name -> console.err()
                         .println("note: commands connect to the cluster of the profile " + name
                                 + ", not to this one, until you run varve profile use --none"));
+    }
+
+    /** Prints the addresses of the nodes that have this listener, if any has. */
+    private void printAddresses(
+            LocalState up, OptionalListener listener, String label, String format, String separator) {
+        List<String> addresses = up.nodes().stream()
+                .flatMap(node -> node.address(listener).stream())
+                .map(format::formatted)
+                .toList();
+        if (!addresses.isEmpty()) {
+            console.println(label + String.join(separator, addresses));
+        }
     }
 
     private void secure(LocalDirectory local) throws IOException {

@@ -13,8 +13,12 @@ import java.util.OptionalInt;
  */
 record NodeAddresses(int portBase) {
     static final int DEFAULT_PORT_BASE = 7171;
+    static final int PORTS_BETWEEN_NODES = 100;
+    static final int MAX_NODES = 9;
     private static final int PEER = 1;
     private static final int RAFT = 2;
+    private static final int MQTT = 3;
+    private static final int MQTT_WS = 4;
     private static final int START = 8;
     private static final int HTTP = 9;
     private static final int KAFKA = 9092 - DEFAULT_PORT_BASE;
@@ -53,9 +57,21 @@ record NodeAddresses(int portBase) {
         return portBase + HTTP;
     }
 
-    /** Kafka's own port for the first node of an ordinary cluster; empty where there is none so far up. */
-    OptionalInt kafkaPort() {
-        return portBase + KAFKA > PORT_MAX ? OptionalInt.empty() : OptionalInt.of(portBase + KAFKA);
+    /** Empty if the port would be above the highest one. */
+    OptionalInt port(OptionalListener listener) {
+        int port = switch (listener) {
+            case KAFKA -> portBase + KAFKA;
+            case MQTT -> mqttPort(1883, MQTT);
+            case MQTT_WS -> mqttPort(8083, MQTT_WS);
+        };
+        return port > PORT_MAX ? OptionalInt.empty() : OptionalInt.of(port);
+    }
+
+    /** The nodes of the default cluster count from the standard port. All others stay within their ten ports. */
+    private int mqttPort(int standardPort, int offset) {
+        int shift = portBase - DEFAULT_PORT_BASE;
+        boolean isDefault = shift >= 0 && shift < MAX_NODES * PORTS_BETWEEN_NODES && shift % PORTS_BETWEEN_NODES == 0;
+        return isDefault ? standardPort + shift : portBase + offset;
     }
 
     /** What clients are told. */

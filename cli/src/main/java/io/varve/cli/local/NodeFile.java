@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -17,7 +19,12 @@ final class NodeFile {
     private NodeFile() {}
 
     /** @param voters of the cluster; a node that is alone need not be told */
-    static String text(LocalNode node, Path data, List<LocalNode> voters, boolean autoCreateTopics) {
+    static String text(
+            LocalNode node,
+            Path data,
+            List<LocalNode> voters,
+            boolean autoCreateTopics,
+            Set<OptionalListener> listeners) {
         NodeAddresses addresses = node.addresses();
         String text = """
                 # Created by `varve local up`. You can edit this file; the command only updates its paths if the directory moves.
@@ -36,7 +43,10 @@ final class NodeFile {
                         quoted(data.toString()),
                         addresses.publicPort(),
                         addresses.publicPort(),
-                        kafka(addresses),
+                        listeners.stream()
+                                .sorted()
+                                .map(listener -> entry(listener, addresses))
+                                .collect(Collectors.joining()),
                         addresses.peerPort(),
                         addresses.raftPort(),
                         addresses.httpPort(),
@@ -51,16 +61,29 @@ final class NodeFile {
                 .find();
     }
 
-    private static String kafka(NodeAddresses addresses) {
-        return addresses.kafkaPort().isEmpty()
-                ? ""
-                : """
-                  - name: kafka
-                    protocol: kafka
-                    bind: 127.0.0.1:%1$d
-                    advertised: localhost:%1$d
-                    optional: true
-                """.formatted(addresses.kafkaPort().getAsInt());
+    /** Returns the listeners whose protocols this file names outside comments. */
+    static Set<OptionalListener> listeners(Path file) throws IOException {
+        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+        Set<OptionalListener> found = EnumSet.allOf(OptionalListener.class);
+        found.removeIf(
+                listener -> !Pattern.compile("(?im)^[^#\n]*protocol:\\s*[\"']?" + listener.protocol + "(?![\\w-])")
+                        .matcher(text)
+                        .find());
+        return found;
+    }
+
+    private static String entry(OptionalListener listener, NodeAddresses addresses) {
+        if (addresses.port(listener).isEmpty()) {
+            return "";
+        }
+        int port = addresses.port(listener).getAsInt();
+        String advertised = listener == OptionalListener.KAFKA ? "    advertised: localhost:" + port + "\n" : "";
+        return """
+                  - name: %1$s
+                    protocol: %1$s
+                    bind: 127.0.0.1:%2$d
+                %3$s    optional: true
+                """.formatted(listener.protocol, port, advertised);
     }
 
     private static String voters(List<LocalNode> voters) {

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -109,7 +110,8 @@ public final class TemporaryCluster implements AutoCloseable {
             local.create(node.id());
             Files.writeString(
                     local.config(node.id()),
-                    NodeFile.text(node, local.data(node.id()), state.voters(), false) + settings);
+                    NodeFile.text(node, local.data(node.id()), state.voters(), false, Set.of(OptionalListener.KAFKA))
+                            + settings);
         }
         ClusterStart start = new ClusterStart(state, local, launcher, console);
         state = start.run(timeout);

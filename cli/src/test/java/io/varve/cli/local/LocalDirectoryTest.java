@@ -10,7 +10,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -120,7 +122,7 @@ class LocalDirectoryTest {
     void shouldTellEachNodeOfAllVotersUnlessItIsAlone() {
         LocalState three = LocalState.of("id", 3, 7171);
 
-        assertThat(NodeFile.text(three.nodes().get(1), Path.of("/d"), three.voters(), true))
+        assertThat(NodeFile.text(three.nodes().get(1), Path.of("/d"), three.voters(), true, Set.of()))
                 .contains(
                         "node.id: 2",
                         "peer.bind: 127.0.0.1:7272",
@@ -129,7 +131,7 @@ class LocalDirectoryTest {
                 .contains(
                         "quorum.voters: [\"1@127.0.0.1:7173:7172\", \"2@127.0.0.1:7273:7272\", \"3@127.0.0.1:7373:7372\"]");
         LocalState one = LocalState.of("id", 1, 7171);
-        assertThat(NodeFile.text(one.nodes().get(0), Path.of("/d"), one.voters(), true))
+        assertThat(NodeFile.text(one.nodes().get(0), Path.of("/d"), one.voters(), true, Set.of()))
                 .doesNotContain("quorum.voters");
     }
 
@@ -139,11 +141,36 @@ class LocalDirectoryTest {
         Path file = root.resolve("node.yaml");
 
         for (boolean creates : new boolean[] {true, false}) {
-            Files.writeString(file, NodeFile.text(one.nodes().get(0), Path.of("/d"), one.voters(), creates));
+            Files.writeString(file, NodeFile.text(one.nodes().get(0), Path.of("/d"), one.voters(), creates, Set.of()));
             assertThat(NodeFile.createsTopics(file)).isEqualTo(creates);
         }
         assertThat(NodeFile.createsTopics(Files.writeString(file, "node.id: 1\n# auto.create.topics.enable: true\n")))
                 .isFalse();
+    }
+
+    @Test
+    void shouldUseTheStandardMqttPortsOnlyInTheDefaultCluster() {
+        List<NodeAddresses> nodes = Stream.of(7171, 7271, 7971, 8171, 7181, 65_526)
+                .map(NodeAddresses::new)
+                .toList();
+
+        assertThat(nodes)
+                .extracting(node -> node.port(OptionalListener.MQTT).orElseThrow())
+                .containsExactly(1883, 1983, 2683, 8174, 7184, 65_529);
+        assertThat(nodes)
+                .extracting(node -> node.port(OptionalListener.MQTT_WS).orElseThrow())
+                .containsExactly(8083, 8183, 8883, 8175, 7185, 65_530);
+    }
+
+    @Test
+    void shouldReadFromANodesFileWhichListenersItHas() throws IOException {
+        LocalState one = LocalState.of("id", 1, 7171);
+
+        for (OptionalListener listener : OptionalListener.values()) {
+            String text = NodeFile.text(one.nodes().get(0), Path.of("/d"), one.voters(), true, Set.of(listener));
+            Path file = Files.writeString(root.resolve("node.yaml"), text + "# protocol: mqtt\n");
+            assertThat(NodeFile.listeners(file)).containsExactly(listener);
+        }
     }
 
     @Test

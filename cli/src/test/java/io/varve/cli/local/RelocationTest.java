@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,7 +60,8 @@ class RelocationTest {
             Files.createDirectories(local.data(node.id()));
             Files.createFile(local.data(node.id()).resolve("meta.properties"));
             Files.writeString(
-                    local.config(node.id()), NodeFile.text(node, local.data(node.id()), state.voters(), true));
+                    local.config(node.id()),
+                    NodeFile.text(node, local.data(node.id()), state.voters(), true, Set.of()));
         }
         local.save(state.in(local.root()));
         return local;

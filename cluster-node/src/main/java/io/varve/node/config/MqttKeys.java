@@ -95,9 +95,9 @@ final class MqttKeys {
                     "mqtt.max.packet.bytes",
                     DEVICES.packetBytes(),
                     1024,
-                    8 * MIB,
+                    DEVICES.packetBytes(),
                     "The size of the largest packet that an MQTT client may send. A larger packet closes the"
-                            + " connection. Before you raise it, raise max.message.bytes of the routed topics.")
+                            + " connection. Lower it to protect subscribers with little memory.")
             .withDefaultNote(DEVICES.packetBytes() + ", or max.batch.bytes if that is less");
     private static final SettingKey<Integer> IN_FLIGHT = whole(
             "mqtt.max.in.flight",

@@ -70,16 +70,15 @@ class MqttKeysTest {
     @Test
     void shouldNameEveryInvalidValue() {
         assertThat(problems(LISTENERS.replace("50_000", "many") + """
-                        max.batch.bytes: 1MiB
-                        mqtt.max.packet.bytes: 2MiB
+                        max.batch.bytes: 64KiB
+                        mqtt.max.packet.bytes: 128KiB
                         mqtt.max.keep.alive.ms: 60
                         mqtt.websocket.origins: [example.com]
                         """))
                 .satisfiesExactly(
                         problem -> assertThat(problem)
                                 .startsWith("listeners[1].connections.per.address must be a whole number"),
-                        problem ->
-                                assertThat(problem).contains("(2097152) must not be above max.batch.bytes (1048576)"),
+                        problem -> assertThat(problem).contains("(131072) must not be above max.batch.bytes (65536)"),
                         problem -> assertThat(problem).contains("whole seconds, as in 60s, but is 60 ms"),
                         problem -> assertThat(problem).contains("SCHEME://HOST", "'example.com'"));
     }

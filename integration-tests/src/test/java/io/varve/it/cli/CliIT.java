@@ -244,6 +244,8 @@ class CliIT {
         assertThat(node.get("id").asInt()).isEqualTo(1);
         assertThat(node.get("state").asText()).isEqualTo("ready");
         assertThat(node.at("/addresses/public").asText()).isEqualTo(CLUSTER.bootstrap());
+        assertThat(node.at("/addresses/mqtt").asText()).isEqualTo("localhost:" + (CLUSTER.portBase() + 3));
+        assertThat(node.at("/addresses/mqttWebSocket").asText()).isEqualTo("localhost:" + (CLUSTER.portBase() + 4));
         assertThat(ProcessHandle.of(node.get("pid").asLong())).isPresent();
         assertThat(Path.of(node.get("directory").asText())).isDirectory();
     }

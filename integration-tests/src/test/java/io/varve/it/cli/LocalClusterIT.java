@@ -9,6 +9,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.it.process.Ports;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,8 +35,7 @@ class LocalClusterIT {
     void shouldShowThatANodeIsGoneAndBringBackThatNodeOnly() throws IOException, InterruptedException {
         Varve varve = Varve.in(directory);
         try {
-            String started =
-                    new String(varve.ok("local", "up", "--port-base", String.valueOf(Ports.run(PORTS))), UTF_8);
+            String started = startWithTheFirstMqttPortTaken(varve);
             assertKafkaClientsCanStartAtOnce(varve, started);
             varve.ok("topic", "create", "orders", "-p", "3");
             assertThat(json(varve, "broker", "list", "-o", "json").get("nodes")).hasSize(3);
@@ -74,6 +75,21 @@ class LocalClusterIT {
                     .isEmpty();
         } finally {
             varve.run("local", "down", "--wipe", "-y");
+        }
+    }
+
+    private static String startWithTheFirstMqttPortTaken(Varve varve) throws IOException {
+        int base = Ports.run(PORTS);
+        try (ServerSocket taken = new ServerSocket(base + 3, 1, InetAddress.getLoopbackAddress())) {
+            Varve.Ended up = varve.run("local", "up", "--port-base", String.valueOf(base));
+
+            assertThat(up.exitCode()).as(up.err()).isZero();
+            assertThat(up.err()).contains("node 1 runs without its MQTT listener: port " + taken.getLocalPort());
+            assertThat(up.text())
+                    .contains(
+                            "MQTT clients: mqtt://localhost:%d mqtt://localhost:%d\n".formatted(base + 103, base + 203))
+                    .contains("MQTT over WebSocket: ws://localhost:" + (base + 4) + "/mqtt ");
+            return up.text();
         }
     }
 

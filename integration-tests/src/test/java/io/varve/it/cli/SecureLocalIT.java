@@ -31,7 +31,8 @@ class SecureLocalIT {
     void shouldMakeAClusterThatOnlyItsLoginOpens() throws IOException {
         Varve varve = Varve.in(directory);
         int port = Ports.run(210);
-        varve.ok("local", "up", "--secure", "--port-base", String.valueOf(port));
+        assertThat(new String(varve.ok("local", "up", "--secure", "--port-base", String.valueOf(port)), UTF_8))
+                .contains("mqtts://localhost:" + (port + 3), "wss://localhost:" + (port + 4) + "/mqtt");
 
         // In this directory every command finds the cluster, and its login.
         varve.ok("topic", "create", "secrets");

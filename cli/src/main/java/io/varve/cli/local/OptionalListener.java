@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.local;
+
+/** A listener that a local node starts without if its port is taken, as it is when Kafka or Mosquitto runs. */
+enum OptionalListener {
+    KAFKA("kafka", "kafka", "Kafka"),
+    MQTT("mqtt", "mqtt", "MQTT"),
+    MQTT_WS("mqtt-ws", "mqttWebSocket", "MQTT WebSocket");
+
+    /** The listener's protocol and name in node.yaml. */
+    final String protocol;
+
+    final String jsonName;
+    final String title;
+
+    OptionalListener(String protocol, String jsonName, String title) {
+        this.protocol = protocol;
+        this.jsonName = jsonName;
+        this.title = title;
+    }
+}
