@@ -27,6 +27,20 @@ security:
   # Disables TLS and authentication. Every client that can reach a pod has full access.
   open: false
 
+# MQTT listeners. With security.secret, they use TLS and require authentication.
+mqtt:
+  # MQTT over TCP, on port 8883 with TLS and on 1883 without.
+  enabled: false
+  # MQTT over WebSocket, on port 8084 with TLS and on 8083 without.
+  webSocket: false
+  # The most connections from one address to each MQTT listener of a node; 0 means no limit. Devices behind NAT or a load
+  # balancer share an address. Default: the node setting connections.per.address.
+  connectionsPerAddress: null
+  # The service RELEASE-mqtt. Set its type to LoadBalancer or NodePort for devices outside Kubernetes.
+  service:
+    type: ClusterIP
+    annotations: {}
+
 # The volume of each node. Kubernetes does not allow changing these values on an existing StatefulSet.
 storage:
   size: 50Gi

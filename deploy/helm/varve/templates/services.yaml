@@ -30,3 +30,27 @@ spec:
     - {name: peer, port: 7172}
     - {name: raft, port: 7173}
     - {name: http, port: 7180}
+{{- with include "varve.mqttPorts" . | fromYaml }}
+---
+# Any node serves any MQTT client, so this service can be exposed without the other ports.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $.Release.Name }}-mqtt
+  namespace: {{ $.Release.Namespace | quote }}
+  labels: {{- include "varve.labels" $ | nindent 4 }}
+  {{- with ($.Values.mqtt.service).annotations }}
+  annotations:
+    {{- range $name, $value := . }}
+    {{ $name }}: {{ $value | quote }}
+    {{- end }}
+  {{- end }}
+spec:
+  type: {{ ($.Values.mqtt.service).type | default "ClusterIP" }}
+  selector: {{- include "varve.labels" $ | nindent 4 }}
+  # The target ports are named, so that a pod receives no connections until it has the listener.
+  ports:
+    {{- range $name, $port := . }}
+    - {name: {{ $name }}, port: {{ $port }}, targetPort: {{ $name }}}
+    {{- end }}
+{{- end }}

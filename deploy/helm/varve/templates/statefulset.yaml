@@ -95,7 +95,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
             - {name: VARVE_NODE_CLUSTER_ID, value: {{ include "varve.clusterId" . | quote }}}
             - {name: VARVE_NODE_QUORUM_VOTERS, value: {{ include "varve.voters" . | quote }}}
-            - {name: VARVE_NODE_LISTENERS, value: "public=0.0.0.0:7171@{{ $host }}:7171,kafka:kafka=0.0.0.0:9092@{{ $host }}:9092"}
+            - {name: VARVE_NODE_LISTENERS, value: "public=0.0.0.0:7171@{{ $host }}:7171,kafka:kafka=0.0.0.0:9092@{{ $host }}:9092{{ include "varve.mqttListeners" . }}"}
             - {name: VARVE_NODE_PEER_BIND, value: "0.0.0.0:7172"}
             - {name: VARVE_NODE_PEER_ADVERTISED, value: "{{ $host }}:7172"}
             - {name: VARVE_NODE_RAFT_BIND, value: "0.0.0.0:7173"}
@@ -115,6 +115,9 @@ spec:
             - {name: raft, containerPort: 7173}
             - {name: http, containerPort: 7180}
             - {name: kafka, containerPort: 9092}
+            {{- range $name, $port := include "varve.mqttPorts" . | fromYaml }}
+            - {name: {{ $name }}, containerPort: {{ $port }}}
+            {{- end }}
           # The liveness check passes while a node recovers its logs or waits for other nodes, however long that takes.
           startupProbe:
             httpGet: {path: /health/live, port: http, scheme: {{ $scheme }}}

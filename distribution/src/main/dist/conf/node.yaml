@@ -15,6 +15,9 @@ storage.directories: [/var/lib/varve]
 #  - name: public
 #    bind: 0.0.0.0:7171
 #    advertised: node-1.example.com:7171
+#  # Optional listeners for MQTT over TCP and over WebSocket. With TLS, the usual ports are 8883 and 8084.
+#  - {name: mqtt, protocol: mqtt, bind: "0.0.0.0:1883"}
+#  - {name: mqtt-ws, protocol: mqtt-ws, bind: "0.0.0.0:8083"}
 
 # Serves health checks and metrics to other machines.
 #http.bind: 0.0.0.0:7180

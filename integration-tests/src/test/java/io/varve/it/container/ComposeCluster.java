@@ -33,7 +33,7 @@ final class ComposeCluster implements BeforeAllCallback, AfterAllCallback, AutoC
     private static final int NODES_MAX = 4;
 
     /** How many consecutive ports the nodes publish. */
-    static final int PORTS = 3 * NODES_MAX;
+    static final int PORTS = 5 * NODES_MAX;
 
     private State state = State.NONE;
 
@@ -133,6 +133,10 @@ final class ComposeCluster implements BeforeAllCallback, AfterAllCallback, AutoC
         return port(nodeId) + 2 * NODES_MAX;
     }
 
+    int mqttPort(int nodeId) {
+        return port(nodeId) + 3 * NODES_MAX;
+    }
+
     private static File file() {
         return ComposeProject.SOURCES.resolve("docker-compose.yml").toFile();
     }
@@ -144,6 +148,8 @@ final class ComposeCluster implements BeforeAllCallback, AfterAllCallback, AutoC
             environment.put("VARVE_PORT_" + (i + 1), String.valueOf(firstPort + i));
             environment.put("VARVE_HTTP_PORT_" + (i + 1), String.valueOf(firstPort + NODES_MAX + i));
             environment.put("VARVE_KAFKA_PORT_" + (i + 1), String.valueOf(firstPort + 2 * NODES_MAX + i));
+            environment.put("VARVE_MQTT_PORT_" + (i + 1), String.valueOf(firstPort + 3 * NODES_MAX + i));
+            environment.put("VARVE_MQTT_WS_PORT_" + (i + 1), String.valueOf(firstPort + 4 * NODES_MAX + i));
         }
         return environment;
     }

@@ -3,11 +3,15 @@ package io.varve.it.container;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import com.hivemq.client.mqtt.datatypes.MqttQos;
+import com.hivemq.client.mqtt.mqtt5.Mqtt5Client;
 import io.varve.client.NewTopic;
 import io.varve.client.VarveClient;
 import java.io.IOException;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -144,10 +148,11 @@ class ComposeIT {
 
     @Test
     @Order(5)
-    void shouldTakeInAFourthNode() throws IOException {
+    void shouldTakeInAFourthNodeAndServeMqttWithTheOverrideFile() throws IOException {
         ComposeProject compose = CLUSTER.project();
 
-        compose.run("up", "-d", "varve-4");
+        compose.run(
+                "-f", ComposeProject.SOURCES.resolve("docker-compose.mqtt.yml").toString(), "up", "-d", "varve-4");
         compose.awaitHealthy("varve-4");
 
         try (VarveClient client = CLUSTER.client()) {
@@ -158,6 +163,20 @@ class ComposeIT {
             assertThat(Records.read(client, "fourth")).containsExactlyInAnyOrderElementsOf(acknowledged);
         }
         assertThat(compose.varve("varve-4", "consume", "fourth").lines()).hasSize(200);
+
+        var device = Mqtt5Client.builder()
+                .serverHost("127.0.0.1")
+                .serverPort(CLUSTER.mqttPort(4))
+                .buildBlocking();
+        // The first connection creates the topics, and is refused if a busy machine takes too long for that.
+        await().atMost(Duration.ofMinutes(2)).ignoreExceptions().untilAsserted(device::connect);
+        device.publishWith()
+                .topic("room/1")
+                .qos(MqttQos.AT_LEAST_ONCE)
+                .payload("21.5".getBytes(UTF_8))
+                .send();
+        device.disconnect();
+        assertThat(compose.varve("varve-1", "consume", "mqtt").lines()).contains("21.5");
     }
 
     @Test

@@ -26,6 +26,8 @@ class HelmChartIT {
     private static final String CHART =
             ComposeProject.SOURCES.resolve("deploy/helm/varve").toString();
     private static final String SECURE = "security.secret=varve,settings.io\\.threads=3";
+    private static final String MQTT = ",mqtt.enabled=true,mqtt.webSocket=true,mqtt.connectionsPerAddress=0"
+            + ",mqtt.service.type=LoadBalancer,mqtt.service.annotations.internal=true";
 
     @TempDir
     private Path directory = Path.of("");
@@ -48,6 +50,22 @@ class HelmChartIT {
     @Test
     void shouldLeaveThePodsToTheOperatorWithOnDelete() throws IOException {
         assertThat(render("security.open=true,updateStrategy=OnDelete")).doesNotContain("kind: Deployment", "eviction");
+    }
+
+    @Test
+    void shouldOpenMqttPortsOnlyOnRequest() throws IOException {
+        assertThat(render("security.open=true")).doesNotContain("mqtt");
+        assertThat(render("security.open=true,mqtt=null"))
+                .as("the values of an older chart")
+                .doesNotContain("mqtt");
+        assertThat(render("security.open=true,mqtt.enabled=true"))
+                .contains(
+                        ":9092,mqtt:mqtt=0.0.0.0:1883\"", "containerPort: 1883", "name: varve-mqtt", "type: ClusterIP")
+                .doesNotContain("mqtt-ws");
+        assertThat(render(SECURE + MQTT))
+                .contains(
+                        "mqtt=0.0.0.0:8883?connections.per.address=0,mqtt-ws:mqtt-ws=0.0.0.0:8084?",
+                        "type: LoadBalancer");
     }
 
     @Test
@@ -92,7 +110,7 @@ class HelmChartIT {
             kubectl(port, "label", "namespace", "logs", "pod-security.kubernetes.io/warn=restricted");
 
             for (String values : List.of(
-                    SECURE,
+                    SECURE + MQTT,
                     "security.open=true,nodes=1,voters=1",
                     SECURE
                             + ",nodes=7,voters=5,antiAffinity=preferred,updateStrategy=OnDelete,storage.className=fast,image.pullSecrets={pull},nodeSelector.disk=ssd,tolerations[0].operator=Exists,podAnnotations.port=7180")) {
