@@ -6,6 +6,7 @@ import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ClientListener;
 import io.varve.grpc.GrpcListener;
 import io.varve.kafka.KafkaListener;
+import io.varve.mqtt.MqttListener;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NodeConfig;
@@ -92,7 +93,13 @@ final class ListenersStep implements NodeStep {
                                         config.memory().maxBatchBytes(),
                                         services.broker(),
                                         observer);
-                            case MQTT, MQTT_WS -> throw new IOException("this build has no MQTT listener");
+                            case MQTT, MQTT_WS ->
+                                MqttListener.start(
+                                        listener.policy(),
+                                        socket,
+                                        listener.protocol() == ListenerConfig.Protocol.MQTT_WS,
+                                        threads.network(),
+                                        services.devices());
                         });
             } catch (IOException e) {
                 StartFailure failure = Addresses.failure(setting, listener.bind(), e);

@@ -2,11 +2,16 @@
 package io.varve.node.bootstrap;
 
 import io.netty.buffer.PooledByteBufAllocator;
+import io.varve.broker.admin.AdminContext;
 import io.varve.broker.coordinator.PartitionCoordinatorLog;
 import io.varve.broker.data.AppendGate;
+import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.mqtt.MqttSettings;
+import io.varve.broker.mqtt.MqttSetup;
 import io.varve.broker.mqtt.NodeMqtt;
 import io.varve.broker.mqtt.PartitionLogs;
+import io.varve.broker.mqtt.device.Devices;
 import io.varve.loop.BoundedPool;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.topic.TopicConfigCatalog;
@@ -84,6 +89,18 @@ final class MqttStep implements NodeStep {
                 .map(topic ->
                         (int) Math.min(ofNode, TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES)))
                 .orElse(ofNode);
+    }
+
+    /** Creates what this node's MQTT listeners share. */
+    Devices devices(AdminContext context, DataPlane data) {
+        MqttSettings settings = base.config().mqtt();
+        return new Devices(
+                settings.devices(),
+                node().sessions(new MqttSetup(context, settings.statePartitions())),
+                base.access().authentication(),
+                data,
+                context.image(),
+                metrics.mqtt());
     }
 
     NodeMqtt node() {

@@ -10,6 +10,7 @@ import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.group.LocalGroups;
 import io.varve.broker.inspection.LocalNodeState;
 import io.varve.broker.mqtt.admin.MqttAdmin;
+import io.varve.broker.mqtt.device.Devices;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.grpc.PublicServices;
 import io.varve.metadata.image.MetadataImage;
@@ -41,6 +42,7 @@ final class ServicesStep implements NodeStep {
     private final List<NodeSetting> settings;
     private @Nullable PublicServices set;
     private @Nullable Broker broker;
+    private @Nullable Devices devices;
 
     /** @param settings what the node was started with, for people */
     ServicesStep(
@@ -98,6 +100,7 @@ final class ServicesStep implements NodeStep {
                 base.threads().tasks());
         changes.listen(broker::imageChanged);
         partitions.queues().serve(broker);
+        devices = partitions.mqtt().devices(context, data);
         set = new PublicServices(broker, base.threads().network().workers(), calls);
         groups.startSampling(localGroups, data.queries());
         InspectionServices.of(local, access.control().denials(), calls)
@@ -122,6 +125,10 @@ final class ServicesStep implements NodeStep {
 
     Broker broker() {
         return Objects.requireNonNull(broker);
+    }
+
+    Devices devices() {
+        return Objects.requireNonNull(devices);
     }
 
     void endStreams() {
