@@ -20,6 +20,7 @@ final class PortBlock implements AutoCloseable {
     enum Use {
         GRPC,
         KAFKA,
+        MQTT,
         PEER,
         RAFT,
         HTTP

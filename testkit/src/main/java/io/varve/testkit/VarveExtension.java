@@ -93,7 +93,11 @@ final class VarveExtension implements BeforeEachCallback, AfterEachCallback, Par
                 if (loan.shape().equals(shape) && loans.remove(loan)) {
                     try {
                         loan.server().empty();
-                        return loan;
+                        // MQTT leaves its default topic, and no test may depend on which test ran before it.
+                        if (!MqttState.exists(loan.server().client().admin().mqtt())) {
+                            return loan;
+                        }
+                        loan.server().close();
                     } catch (RuntimeException e) {
                         loan.server().close(); // whatever the last test has done to them is not this one's failure
                     }

@@ -72,7 +72,8 @@ public final class VarveServer implements AutoCloseable {
                     own.resolve("data").toString(),
                     "listeners",
                     "public=" + ports.address(id, PortBlock.Use.GRPC) + ",kafka:kafka="
-                            + ports.address(id, PortBlock.Use.KAFKA),
+                            + ports.address(id, PortBlock.Use.KAFKA) + ",mqtt:mqtt="
+                            + ports.address(id, PortBlock.Use.MQTT),
                     "peer.bind",
                     ports.address(id, PortBlock.Use.PEER),
                     "raft.bind",
@@ -137,6 +138,17 @@ public final class VarveServer implements AutoCloseable {
         return addresses(PortBlock.Use.KAFKA);
     }
 
+    /** Returns the address of node 1's MQTT listener, as {@code HOST:PORT}. */
+    public String mqttAddress() {
+        return mqttAddress(1);
+    }
+
+    /** Returns the address of a node's MQTT listener, as {@code HOST:PORT}. */
+    public String mqttAddress(int node) {
+        var unused = node(node);
+        return ports.address(node, PortBlock.Use.MQTT);
+    }
+
     private String addresses(PortBlock.Use use) {
         return IntStream.rangeClosed(1, nodes.size())
                 .mapToObj(id -> ports.address(id, use))
@@ -192,11 +204,18 @@ public final class VarveServer implements AutoCloseable {
     /**
      * Starts all nodes that are not running, closes the {@link #client}, and deletes all queues, consumer groups and
      * topics. It waits up to 60 seconds for the workers of a queue to go. Users, ACLs and quotas are kept.
+     *
+     * <p>If MQTT was used, it also deletes all routes, sessions and retained messages, and leaves an empty topic
+     * {@code mqtt} with the default route.
      */
     public synchronized void empty() {
         restart();
         closeClient();
         Admin admin = client().admin();
+        boolean usedMqtt = MqttState.exists(admin.mqtt());
+        if (usedMqtt) {
+            MqttState.delete(admin.mqtt());
+        }
         deleteQueues(admin.queues());
         for (GroupListing group : admin.groups().list().join().all()) {
             admin.groups().removeAllMembers(group.group()).join();
@@ -204,6 +223,9 @@ public final class VarveServer implements AutoCloseable {
         }
         for (TopicListing topic : admin.listTopics().join()) {
             admin.deleteTopic(topic.name()).join();
+        }
+        if (usedMqtt) {
+            MqttState.restoreDefaultRoute(admin);
         }
     }
 
