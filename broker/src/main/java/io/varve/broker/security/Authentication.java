@@ -80,6 +80,11 @@ public final class Authentication {
         return new Caller(control, credential, origin);
     }
 
+    /** Whether a password from this origin can be checked now. Otherwise a listener should pause the login, which might be refused. */
+    public boolean takesPassword(Origin origin) {
+        return passwords.hasRoom(origin.host());
+    }
+
     /** Fails with SASL_AUTHENTICATION_FAILED for a wrong name or password, and with THROTTLING_QUOTA_EXCEEDED if the node was too busy to check. */
     public CompletableFuture<Caller> byPassword(String name, String password, Origin origin) {
         return byPassword(name, password, origin, WRONG_PASSWORD);

@@ -77,6 +77,11 @@ public final class Passwords implements AutoCloseable {
         };
     }
 
+    /** Half of each bound is left for the logins that start at the same moment, and for protocols that cannot pause. */
+    synchronized boolean hasRoom(String host) {
+        return running.size() < WAITING_MOST / 2 && waiting.getOrDefault(host, 0) < WAITING_OF_AN_ADDRESS / 2;
+    }
+
     /** Returns the user if the password is correct. Completes on any thread, with {@link RejectedExecutionException} under overload. */
     CompletableFuture<Optional<UserImage>> check(String name, String password, Origin from) {
         Attempt attempt = new Attempt(name, code(name, password), image.get().user(name));

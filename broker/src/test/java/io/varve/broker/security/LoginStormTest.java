@@ -52,6 +52,7 @@ class LoginStormTest {
     void shouldHashOnceForAFleetThatSharesAUserAndAnAddress() {
         var fleet = Stream.generate(() -> login("fleet")).limit(15_000).toList();
         assertThat(threads.getQueue()).hasSize(1);
+        assertThat(logins.takesPassword(ORIGIN)).isTrue();
         var wrong = logins.byPassword("fleet", "wrong", ORIGIN);
         gate.complete(null);
 
@@ -85,6 +86,7 @@ class LoginStormTest {
         var queued = IntStream.range(0, 100).mapToObj(i -> login("device-" + i)).toList();
 
         assertThat(reason(login("fleet"))).isEqualTo(ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED);
+        assertThat(logins.takesPassword(ORIGIN)).isFalse();
         var elsewhere = logins.byPassword(
                 "device-100",
                 PASSWORD,
