@@ -40,9 +40,10 @@ class ArchitectureTest {
             "group",
             "transaction",
             "queue",
+            "pubsub",
             "broker");
 
-    private static final String[] LISTENERS = {"io.varve.grpc..", "io.varve.kafka.."};
+    private static final String[] LISTENERS = {"io.varve.grpc..", "io.varve.kafka..", "io.varve.mqtt.."};
 
     /** Package of each module, and the modules that it may depend on directly. */
     private static final Map<String, List<String>> ARROWS = new TreeMap<>(Map.ofEntries(
@@ -71,9 +72,11 @@ class ArchitectureTest {
                             "coordinator",
                             "group",
                             "transaction",
-                            "queue")),
+                            "queue",
+                            "pubsub")),
             Map.entry("grpc", LISTENER),
             Map.entry("kafka", LISTENER),
+            Map.entry("mqtt", LISTENER),
             Map.entry("client", List.of("proto", "record", "transport")),
             Map.entry(
                     "node",
@@ -89,9 +92,11 @@ class ArchitectureTest {
                             "group",
                             "transaction",
                             "queue",
+                            "pubsub",
                             "broker",
                             "grpc",
-                            "kafka")),
+                            "kafka",
+                            "mqtt")),
             Map.entry(
                     "simulation",
                     List.of(
@@ -105,6 +110,7 @@ class ArchitectureTest {
                             "group",
                             "transaction",
                             "queue",
+                            "pubsub",
                             "broker",
                             "client",
                             "node")),
@@ -245,7 +251,7 @@ class ArchitectureTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"node", "broker", "grpc", "kafka"})
+    @ValueSource(strings = {"node", "broker", "grpc", "kafka", "mqtt"})
     void shouldHaveNoCyclesBetweenThePackagesOf(String module) {
         check(slices().matching("io.varve." + module + ".(*)..").should().beFreeOfCycles());
         check(noClasses()
@@ -294,6 +300,8 @@ class ArchitectureTest {
                         "sees",
                         "seesTopic",
                         "seesGroup",
+                        "mayUseMqtt",
+                        "seesMqtt",
                         "cluster"))
                 .orShould()
                 .accessTargetWhere(accessTo("io.varve.broker.security.Authentication", "forwarded"))
@@ -314,8 +322,10 @@ class ArchitectureTest {
                 .resideOutsideOfPackage("io.varve.transport..")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("io.netty.handler..", "io.netty.bootstrap..", "io.netty.channel.epoll..")
+                .resideInAnyPackage("io.netty.bootstrap..", "io.netty.channel.epoll..")
                 .because("connections are transport's business; others see buffers and event loops"));
+        // The client would inherit the MQTT codec if it were in transport.
+        onlyIn("io.netty.handler..", "io.varve.transport..", "io.varve.mqtt..");
     }
 
     @Test
