@@ -33,7 +33,8 @@ public final class CommandHelp {
             Map.entry("Produce and consume", List.of("produce", "consume", "bench")),
             Map.entry(
                     "Manage topics, consumer groups, queues and transactions",
-                    List.of("topic", "partition", "group", "queue", "mqtt", "transaction", "config")),
+                    List.of("topic", "partition", "group", "queue", "transaction", "config")),
+            Map.entry("Manage MQTT", List.of("mqtt")),
             Map.entry("Operate a cluster", List.of("cluster", "why", "broker", "quorum", "reassign", "kubernetes")),
             Map.entry("Manage security", List.of("user", "acl", "quota", "cert")),
             Map.entry("Run and inspect a node", List.of("node", "debug")),

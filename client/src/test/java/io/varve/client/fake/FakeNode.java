@@ -73,6 +73,7 @@ public final class FakeNode implements AutoCloseable {
     final List<StreamObserver<?>> produceStreams = new ArrayList<>();
     volatile Function<ProduceBatch, Fault> faults = b -> Fault.NONE;
     private volatile Function<RedriveRequest, RedriveResponse> redrives = r -> RedriveResponse.getDefaultInstance();
+    public final FakeMqtt mqtt = new FakeMqtt();
     public volatile int watchesSeen;
     public volatile int metadataRequests;
     public volatile int producesSeen;
@@ -130,6 +131,7 @@ public final class FakeNode implements AutoCloseable {
                                 cluster.transactions().bindService(),
                                 new FakeOperations(this).bindService(),
                                 new FakeConfigs(this).bindService(),
+                                mqtt.bindService(),
                                 new FakeTopics(this).bindService()))
                 .start();
         this.port = server.getPort();

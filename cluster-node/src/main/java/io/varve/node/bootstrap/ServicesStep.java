@@ -96,7 +96,11 @@ final class ServicesStep implements NodeStep {
                 offsetsTopic,
                 transactions.operations(offsetsTopic),
                 partitions.queues().connect(data, lookup, peers),
-                new MqttAdmin(context, data, partitions.mqtt().node().cores()::ask),
+                new MqttAdmin(
+                        context,
+                        data,
+                        access.control().audit(),
+                        partitions.mqtt().node().cores()::ask),
                 base.threads().tasks());
         changes.listen(broker::imageChanged);
         partitions.queues().serve(broker);

@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.error.Futures;
+import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
 import io.varve.proto.internal.v1.LinkRequest;
 import io.varve.proto.internal.v1.LinkResponse;
@@ -46,10 +47,10 @@ public final class MqttAdmin {
         CompletableFuture<LinkResponse> ask(int shard, LinkRequest.Builder request);
     }
 
-    public MqttAdmin(AdminContext context, DataPlane data, Shards shards) {
+    public MqttAdmin(AdminContext context, DataPlane data, AuditLog audit, Shards shards) {
         ShardCalls calls = new ShardCalls(context, shards);
         this.context = context;
-        this.routes = new RouteAdmin(context, data.queries());
+        this.routes = new RouteAdmin(context, data.queries(), audit);
         this.queries = new ShardQueries(calls, context.image());
         this.deletions = new ShardDeletions(calls);
     }

@@ -5,6 +5,7 @@ import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.AdminErrors;
 import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
@@ -26,12 +27,13 @@ import io.varve.proto.v1.RemoveMqttRouteResponse;
 import io.varve.proto.v1.Resource;
 import io.varve.storage.Durability;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /** Adds, lists and removes routes. The metadata machine validates their filters and orders them. <i>Thread-safe.</i> */
-record RouteAdmin(AdminContext context, PartitionQueries offsets) {
+record RouteAdmin(AdminContext context, PartitionQueries offsets, AuditLog audit) {
     CompletableFuture<AddMqttRouteResponse> add(Caller caller, AddMqttRouteRequest request) {
         MqttRoute.Direction direction = direction(request.getDirection());
         if (request.getTopic().isEmpty()) {
@@ -54,21 +56,23 @@ record RouteAdmin(AdminContext context, PartitionQueries offsets) {
         if (!request.getForce() && !topic.internal()) { // The machine refuses an internal topic, even with force.
             requireLossless(topic);
         }
-        CompletableFuture<List<Long>> starts = direction == MqttRoute.Direction.IN
-                ? CompletableFuture.completedFuture(List.of())
-                : endOffsets(caller, topic);
-        return starts.thenComposeAsync(
-                startOffsets -> {
-                    MqttRoute route =
-                            new MqttRoute(request.getFilter(), topic.id(), topic.name(), direction, startOffsets);
-                    return context.controller()
-                            .by(caller.principal())
-                            .addMqttRoute(route)
-                            .thenApply(added -> AddMqttRouteResponse.newBuilder()
-                                    .setRoute(listing(image, route))
-                                    .build());
-                },
-                context.calls());
+        CompletableFuture<List<Long>> starts =
+                direction.outward() ? endOffsets(caller, topic) : CompletableFuture.completedFuture(List.of());
+        return starts.thenApply(found -> new MqttRoute(request.getFilter(), topic.id(), topic.name(), direction, found))
+                .thenComposeAsync(route -> submit(caller, route), context.calls());
+    }
+
+    private CompletableFuture<AddMqttRouteResponse> submit(Caller caller, MqttRoute route) {
+        return context.controller().by(caller.principal()).addMqttRoute(route).thenApply(added -> {
+            String direction = route.direction().name().toLowerCase(Locale.ROOT);
+            audit.changed(
+                    caller,
+                    "added MQTT route " + route.filter() + " for topic " + route.topicName() + ", direction "
+                            + direction);
+            return AddMqttRouteResponse.newBuilder()
+                    .setRoute(listing(context.image().get(), route))
+                    .build();
+        });
     }
 
     ListMqttRoutesResponse list() {
@@ -84,6 +88,7 @@ record RouteAdmin(AdminContext context, PartitionQueries offsets) {
         return context.controller()
                 .by(caller.principal())
                 .removeMqttRoute(filter)
+                .thenRun(() -> audit.changed(caller, "removed MQTT route " + filter))
                 .thenApply(removed -> RemoveMqttRouteResponse.getDefaultInstance());
     }
 
