@@ -17,6 +17,7 @@ final class MemoryPartition implements CoordinatorLog {
     int leader;
     int epoch = 1;
     long committedOffset;
+    long logStartOffset;
     private final TestCluster cluster;
     private final TreeMap<Long, ByteBuffer> batches = new TreeMap<>();
     private final List<Runnable> readers = new ArrayList<>();

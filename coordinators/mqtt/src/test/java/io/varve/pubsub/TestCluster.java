@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.coordinator.ManualLoop;
+import io.varve.proto.internal.v1.LinkMessage;
 import io.varve.pubsub.dispatch.DataLogs;
 import io.varve.pubsub.dispatch.Page;
 import io.varve.pubsub.link.MqttLimits;
@@ -16,17 +17,22 @@ import io.varve.pubsub.route.DataPartition;
 import io.varve.pubsub.route.Route;
 import io.varve.pubsub.route.Routes;
 import io.varve.record.BatchHeader;
+import io.varve.record.Murmur2;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -35,8 +41,8 @@ import java.util.stream.Stream;
 final class TestCluster {
     static final int NODES = 3;
 
-    private static final UUID TOPIC = new UUID(0, 1);
-    private static final Routes ROUTES = new Routes(1, List.of(new Route("#", TOPIC, true, true, List.of())));
+    static final UUID TOPIC = new UUID(0, 1);
+    static final Routes ROUTES = new Routes(1, List.of(new Route("#", TOPIC, true, true, List.of())));
     private static final int STEP_MILLIS = 10;
 
     final Random random;
@@ -49,12 +55,37 @@ final class TestCluster {
 
     /** The probability with which a frame is lost or an append fails. */
     double faultRate;
+    /** Each of these delivers a lost frame after all. */
+    final List<Runnable> lostFrames = new ArrayList<>();
+    /** Frames with such a message are lost. */
+    Predicate<LinkMessage> loses = message -> false;
+
+    final Map<MqttObserver.Drop, Long> dropped = new EnumMap<>(MqttObserver.Drop.class);
+    /** What each node's loop calls when an event has thrown. */
+    final Map<Integer, Consumer<Throwable>> exceptionHandlers = new HashMap<>();
+
+    BiConsumer<String, Throwable> onFailure = (doing, cause) -> {
+        throw new AssertionError(doing, cause);
+    };
+
+    private final MqttLimits limits;
+    private final MqttObserver observer = new MqttObserver() {
+        @Override
+        public void dropped(MqttObserver.Drop reason, long messages) {
+            dropped.merge(reason, messages, Long::sum);
+        }
+    };
 
     private final ManualLoop[] loops = new ManualLoop[NODES];
     private final Deque<Runnable> nextStep = new ArrayDeque<>();
     private long nowMillis;
 
     TestCluster(long seed) {
+        this(seed, MqttLimits.DEFAULT);
+    }
+
+    TestCluster(long seed, MqttLimits limits) {
+        this.limits = limits;
         random = new Random(seed);
         IntStream.range(0, NODES).forEach(this::start);
         publishView();
@@ -65,19 +96,39 @@ final class TestCluster {
         loops[node] = new ManualLoop();
         loops[node].advance(nowMillis);
         MqttNetwork network = (to, frame) -> {
-            if (!fault()) {
+            if (!fault() && frame.getMessagesList().stream().noneMatch(loses)) {
                 later(() -> nodes[to].receive(frame));
+            } else {
+                lostFrames.add(() -> nodes[to].receive(frame));
             }
         };
         nodes[node] = new MqttNode(
                 node,
                 random.nextLong(),
-                MqttLimits.DEFAULT,
-                new MqttNode.Ports(network, new Logs(node), MqttObserver.NONE),
-                loops[node],
-                (doing, cause) -> {
-                    throw new AssertionError(doing, cause);
-                });
+                limits,
+                new MqttNode.Ports(network, new Logs(node), observer),
+                (name, endOfTurn, handler) -> {
+                    exceptionHandlers.put(node, handler);
+                    return loops[node].open(name, endOfTurn, handler);
+                },
+                (doing, cause) -> onFailure.accept(doing, cause));
+    }
+
+    long wallMillis() {
+        return loops[0].nowMillis();
+    }
+
+    /** Returns a client id or a topic name that hashes to this shard or data partition. */
+    static String keyOf(String prefix, int partition, int partitions) {
+        return IntStream.iterate(0, i -> i + 1)
+                .mapToObj(i -> prefix + i)
+                .filter(key -> Murmur2.partitionOf(key.getBytes(UTF_8), partitions) == partition)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    DataLogs logsOf(int node) {
+        return new Logs(node);
     }
 
     boolean fault() {
@@ -167,7 +218,7 @@ final class TestCluster {
         public Positions positions(DataPartition partition, int leaderEpoch) {
             MemoryPartition log = data.get(partition.partition());
             return log.leader == node && log.epoch == leaderEpoch
-                    ? new Positions(0, log.committedOffset, log.committedOffset, log.endOffset())
+                    ? new Positions(log.logStartOffset, log.committedOffset, log.committedOffset, log.endOffset())
                     : null;
         }
 

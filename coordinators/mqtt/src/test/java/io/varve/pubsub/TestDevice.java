@@ -30,6 +30,10 @@ final class TestDevice {
     boolean connected;
     boolean sessionPresent;
     int closeReason = -1;
+    boolean acknowledges = true;
+    /** The reason codes of refused publishes. */
+    final List<Integer> refusals = new ArrayList<>();
+
     private final TestCluster cluster;
     private final Set<Integer> releasing = new LinkedHashSet<>();
     private final Set<Integer> unreleased = new HashSet<>();
@@ -94,17 +98,21 @@ final class TestDevice {
         connected = false;
     }
 
+    static MqttSubscription.Builder options(String filter, int qos) {
+        return MqttSubscription.newBuilder().setFilter(filter).setQos(qos);
+    }
+
     TestDevice subscribe(String filter, int qos) {
-        reasons = null;
-        send(new FromDevice.Subscribe(
-                ++lastPacketId,
-                List.of(MqttSubscription.newBuilder()
-                        .setFilter(filter)
-                        .setQos(qos)
-                        .build())));
-        cluster.runUntil(() -> reasons != null);
-        assertThat(reasons).containsExactly(qos);
+        assertThat(subscribe(options(filter, qos))).isEqualTo(qos);
         return this;
+    }
+
+    /** Returns the reason code. */
+    int subscribe(MqttSubscription.Builder options) {
+        reasons = null;
+        send(new FromDevice.Subscribe(++lastPacketId, List.of(options.build())));
+        cluster.runUntil(() -> reasons != null);
+        return reasons.get(0);
     }
 
     void publish(MqttMessage.Builder message) {
@@ -122,7 +130,7 @@ final class TestDevice {
                 .toList();
     }
 
-    private void send(FromDevice packet) {
+    void send(FromDevice packet) {
         if (socket != null) {
             connection.send(List.of(packet));
         }
@@ -135,12 +143,14 @@ final class TestDevice {
             releasing.forEach(id -> send(new FromDevice.Release(id)));
             unacknowledged.forEach((id, message) -> send(new FromDevice.Publish(id, message, 0, 0)));
         } else if (event instanceof ToDevice.Published published && published.qos() > 0) {
-            assertThat(published.reason()).isZero();
+
             assertThat(published.packetId())
                     .as("M1")
                     .isEqualTo(unacknowledged.keySet().iterator().next());
             unacknowledged.remove(published.packetId());
-            if (published.qos() == 2) {
+            if (published.reason() != 0) {
+                refusals.add(published.reason());
+            } else if (published.qos() == 2) {
                 releasing.add(published.packetId());
                 send(new FromDevice.Release(published.packetId()));
             }
@@ -151,6 +161,9 @@ final class TestDevice {
         } else if (event instanceof ToDevice.Deliver deliver) {
             if (deliver.qos() < 2 || unreleased.add(deliver.packetId())) {
                 received.add(deliver);
+            }
+            if (!acknowledges) {
+                return;
             }
             send(
                     switch (deliver.qos()) {

@@ -50,7 +50,13 @@ public final class Dispatcher {
     }
 
     public void read(int shard, ReadMessages request, Responder responder) {
+        // A shard that read in a later epoch than it knows could next ask an earlier leader,
+        // and mistake that leader's shorter log for an unclean election.
         if (request.getRoutesVersion() > cores.view().routes().version()
+                || request.getLeaderEpoch()
+                        != cores.view()
+                                .leader(DataPartition.of(request.getPosition()))
+                                .epoch()
                 || cores.view().shards().isEmpty()) {
             responder.retry("the nodes' metadata differs");
             return;

@@ -36,6 +36,7 @@ final class RelayedConnection {
     private final Deque<FromDevice.Publish> unsettled = new ArrayDeque<>(1);
     private final Deque<Integer> releases = new ArrayDeque<>(1);
     private final Map<Integer, Boolean> openIds = new LinkedHashMap<>(2); // whether PUBREC has arrived
+    private final List<Integer> finishedIds = new ArrayList<>(0); // since the attach that listed them as open
     private List<ToDevice> events = new ArrayList<>(0);
     private @Nullable FromDevice barrier; // the SUBSCRIBE, UNSUBSCRIBE or end that is in flight
     private boolean attachSent;
@@ -60,6 +61,7 @@ final class RelayedConnection {
                 connect.toBuilder().setRepeatedAttach(attachSent).addAllOpenPacketIds(openIds.keySet());
         channel.send(packet(0).setAttach(attach), connect.getSerializedSize());
         attachSent = true;
+        finishedIds.clear();
     }
 
     void detach(long nowMillis) {
@@ -86,7 +88,9 @@ final class RelayedConnection {
     void fromDevice(List<FromDevice> packets) {
         for (FromDevice packet : ended ? List.<FromDevice>of() : packets) {
             if (packet instanceof FromDevice.Done done) {
-                openIds.remove(done.packetId());
+                if (openIds.remove(done.packetId()) != null && !attached) {
+                    finishedIds.add(done.packetId());
+                }
                 sendIfAttached(packet(done.packetId()).setDone(true));
             } else if (packet instanceof FromDevice.Received received) {
                 openIds.replace(received.packetId(), true);
@@ -211,6 +215,7 @@ final class RelayedConnection {
             accepted = true;
             emit(new ToDevice.Accepted(sessionPresent));
         }
+        finishedIds.forEach(id -> sendIfAttached(packet(id).setDone(true))); // M10
         openIds.forEach((id, received) -> {
             if (received) {
                 sendIfAttached(packet(id).setReceived(true));

@@ -108,8 +108,10 @@ final class Connections {
     }
 
     private void connect(Session session, ConnectionId id, AttachConnection attach) {
+        String lastDisconnect = session.connection == null ? "" : session.connection.getLastDisconnect();
         if (session.connection != null && session.connection.hasConnection()) {
-            disconnect(session, ReasonCodes.SESSION_TAKEN_OVER, "another connection took over the session");
+            lastDisconnect = "another connection took over the session";
+            disconnect(session, ReasonCodes.SESSION_TAKEN_OVER, lastDisconnect);
         }
         if (session.connection != null && attach.getCleanStart()) {
             end(session);
@@ -120,7 +122,7 @@ final class Connections {
                 .setConnection(id)
                 .setExpirySeconds(attach.getExpirySeconds())
                 .setSessionPresent(before != null)
-                .setLastDisconnect(before == null ? "" : before.getLastDisconnect());
+                .setLastDisconnect(lastDisconnect);
         if (attach.hasWill()) {
             next.setWill(attach.getWill())
                     .setWillDelaySeconds(attach.getWillDelaySeconds())

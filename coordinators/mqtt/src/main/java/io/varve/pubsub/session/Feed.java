@@ -103,7 +103,11 @@ final class Feed {
                 shard.registrations.lost(read.getRegistration());
             }
             if (!closed) {
-                then.accept(response);
+                // M7: a delayed frame can bring an abandoned registration back, which lacks the newer filters.
+                then.accept(
+                        shard.registrations.isMaintained(read.getRegistration())
+                                ? response
+                                : LinkResponse.getDefaultInstance());
             }
         });
     }

@@ -29,6 +29,7 @@ final class Groups {
     private static final int RESPONSE_BYTES = 256 << 10;
     private static final long LEASE_MILLIS = 15_000;
     private static final long VERIFY_MILLIS = 60_000;
+    private static final long VERIFY_RETRY_MILLIS = 2_000;
 
     private final Shard shard;
     private final Set<Session> groups = new LinkedHashSet<>();
@@ -202,7 +203,9 @@ final class Groups {
                 shard.cores.view().shardOf(member.clientId),
                 LinkRequest.newBuilder().setShare(question),
                 response -> {
-                    if (response.getStatus() == LinkResponse.Status.STATUS_REFUSED
+                    if (response.getStatus() == LinkResponse.Status.STATUS_UNSPECIFIED) {
+                        member.verifyMillis = shard.cores.steadyMillis() + VERIFY_RETRY_MILLIS;
+                    } else if (response.getStatus() == LinkResponse.Status.STATUS_REFUSED
                             && session.group == group
                             && group.members.remove(member.clientId, member)) {
                         takeBack(session, group, member, List.of());

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.varve.proto.v1.MqttMessage;
 import io.varve.pubsub.device.ReasonCodes;
+import io.varve.pubsub.link.MqttObserver;
 import io.varve.pubsub.route.DataPartition;
 import io.varve.pubsub.route.Route;
 import io.varve.record.Murmur2;
@@ -68,6 +69,9 @@ final class Publishes {
                 && (session.intents.size() >= INTENTS_MAX
                         || shard.nodeSum(one -> one.appendBytes)
                                 >= shard.cores.limits().appendBytes())) {
+            if (message.getQos() == 0) {
+                shard.cores.observer().dropped(MqttObserver.Drop.UNAVAILABLE, 1); // M11
+            }
             settle(from, outcome, ReasonCodes.QUOTA_EXCEEDED);
         } else {
             Intent intent = message.getQos() == 2

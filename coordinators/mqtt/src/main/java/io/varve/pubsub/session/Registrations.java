@@ -68,6 +68,16 @@ final class Registrations {
         read.setRegistration(copy.id).setRegistrationSequence(copy.sequence);
     }
 
+    /** Returns whether a registration still gets every change of the filters. */
+    boolean isMaintained(long id) {
+        for (Copy copy : copies.values()) {
+            if (copy.id == id) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** A dispatcher has lost this registration, or one of its changes. */
     void lost(long id) {
         copies.values().removeIf(copy -> copy.id == id);

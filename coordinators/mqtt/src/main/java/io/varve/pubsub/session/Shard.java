@@ -291,7 +291,9 @@ public final class Shard implements StateMachine {
     }
 
     void read(Ref from, ReadMessages.Builder read, Consumer<LinkResponse> then) {
-        read.setPosition(from.position()).setRoutesVersion(cores.view().routes().version());
+        read.setPosition(from.position())
+                .setLeaderEpoch(cores.view().leader(from.partition()).epoch())
+                .setRoutesVersion(cores.view().routes().version());
         callDispatcher(from.partition(), LinkRequest.newBuilder().setRead(read), then);
     }
 

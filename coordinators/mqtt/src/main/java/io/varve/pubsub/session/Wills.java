@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +23,6 @@ final class Wills {
     private static final class Will {
         final MqttMessage message;
         final Intent intent;
-        final List<Runnable> waiting = new ArrayList<>(0);
 
         Will(MqttMessage message, Intent intent) {
             this.message = message;
@@ -30,9 +30,15 @@ final class Wills {
         }
     }
 
+    /** The number of a client's due wills, which may go to different partitions, and the tasks that wait for all of them. */
+    private static final class OfClient {
+        final List<Runnable> waiting = new ArrayList<>(0);
+        int due;
+    }
+
     private final Shard shard;
     private final Map<String, Will> due = new LinkedHashMap<>();
-    private final Map<String, Will> latestByClient = new HashMap<>();
+    private final Map<String, OfClient> byClient = new HashMap<>();
     private final Map<String, Set<String>> changedByClient = new HashMap<>();
 
     Wills(Shard shard) {
@@ -67,16 +73,16 @@ final class Wills {
 
     /** Runs a task when the client's due wills are in the log. */
     void afterWillsOf(String clientId, Runnable then) {
-        Will latest = latestByClient.get(clientId);
-        if (latest == null) {
+        OfClient client = byClient.get(clientId);
+        if (client == null) {
             then.run();
         } else {
-            latest.waiting.add(then);
+            client.waiting.add(then);
         }
     }
 
     private void start(Will will) {
-        latestByClient.put(will.message.getClientId(), will);
+        byClient.computeIfAbsent(will.message.getClientId(), unused -> new OfClient()).due++;
         Publishes.Target target = shard.publishes.target(will.message.getTopic(), will.intent);
         if (target == null) {
             finish(will, ReasonCodes.TOPIC_NAME_INVALID);
@@ -93,9 +99,12 @@ final class Wills {
             shard.cores.observer().dropped(MqttObserver.Drop.WILL_REFUSED, 1);
         }
         due.remove(will.intent.id);
-        latestByClient.remove(will.message.getClientId(), will);
         commit(will, () -> {});
-        will.waiting.forEach(Runnable::run);
+        OfClient client = Objects.requireNonNull(byClient.get(will.message.getClientId()));
+        if (--client.due == 0) {
+            byClient.remove(will.message.getClientId());
+            client.waiting.forEach(Runnable::run);
+        }
     }
 
     private void commit(Will will, Runnable then) {
