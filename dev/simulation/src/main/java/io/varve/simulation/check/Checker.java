@@ -30,6 +30,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     private final SettledGroups settledGroups;
     private final TransactionChecks transactions;
     private final QueueChecks queues;
+    private final MqttChecks mqtt;
     private final Map<Integer, Stop> stops = new TreeMap<>();
     private long steps;
 
@@ -44,6 +45,7 @@ public final class Checker implements WorldEvents, ClientEvents {
         liveness = new Liveness(evidence);
         groups = new GroupChecks(evidence, invariants);
         queues = new QueueChecks(evidence);
+        mqtt = new MqttChecks(evidence);
     }
 
     // ---- what came out
@@ -356,6 +358,11 @@ public final class Checker implements WorldEvents, ClientEvents {
         return queues;
     }
 
+    @Override
+    public MqttChecks mqtt() {
+        return mqtt;
+    }
+
     // ---- the loop
 
     @Override
@@ -421,6 +428,7 @@ public final class Checker implements WorldEvents, ClientEvents {
         }
         groups.advanced(partition, from);
         queues.advanced(partition, from);
+        mqtt.advanced(partition, from);
     }
 
     @Override

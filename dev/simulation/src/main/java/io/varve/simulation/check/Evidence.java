@@ -18,6 +18,7 @@ final class Evidence {
     final GroupTruth groups = new GroupTruth();
     final TransactionTruth transactions = new TransactionTruth(this::partition);
     final QueueTruth queues = new QueueTruth(this);
+    final MqttTruth mqtt = new MqttTruth(this);
     private final Map<LogId, PartitionTruth> partitions = new LinkedHashMap<>();
     private final List<Violation> violations = new ArrayList<>();
 

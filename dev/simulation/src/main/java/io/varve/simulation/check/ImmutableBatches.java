@@ -21,6 +21,7 @@ final class ImmutableBatches extends Invariant {
             if (evidence.ledger.batch(batch.batchId()) == null
                     && !evidence.groups.wrote(batch.batchId())
                     && !evidence.transactions.isWrittenByNode(batch.batchId())
+                    && !evidence.mqtt.batches.containsKey(batch.batchId())
                     && !evidence.queues.isWrittenByNode(batch.batchId())) {
                 fail(leader.id(), "nobody sent what is committed at " + batch);
             }

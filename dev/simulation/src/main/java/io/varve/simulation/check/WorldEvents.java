@@ -89,6 +89,10 @@ public interface WorldEvents {
 
     QueueEvents queues();
 
+    // ---- MQTT
+
+    MqttChecks mqtt();
+
     // ---- the loop
 
     /** An event of this replica has been handled, everything of it. */

@@ -204,6 +204,10 @@ public final class SimOperator {
         wish(new UnregisterBroker(node));
     }
 
+    public void changeRoutes(CommandBody.OfMqtt change) {
+        wish(change);
+    }
+
     public void raiseFeatureLevel(int level) {
         wish(new RaiseFeatureLevel(level));
     }

@@ -39,6 +39,11 @@ public record FaultPlan(long seed, Shape shape, List<Fault> faults) {
                 .collect(Collectors.toCollection(() -> EnumSet.noneOf(FaultClass.class)));
     }
 
+    /** Whether there is no fault but one rolling restart. */
+    public boolean isGraceful() {
+        return faults.isEmpty() || (faults.size() == 1 && faults.get(0).what() == FaultClass.ROLLING_RESTART);
+    }
+
     /** One line for seed and shape, then one for each fault. Lines that begin with # are not read. */
     public String toText() {
         StringBuilder text = new StringBuilder();

@@ -47,6 +47,15 @@ public final class FaultPlanner {
     /** The plan of a seed: the same for ever, as long as nobody changes this class. */
     public static FaultPlan plan(long seed, Shape shape) {
         SimRandom random = new SimRandom(seed).stream("plan");
+        if (shape.mqtt()) {
+            // The seeds without faults show that connections survive a rolling restart of the other nodes (M12).
+            FaultPlanner planner = new FaultPlanner(random, shape);
+            List<Fault> faults = planner.draw();
+            return new FaultPlan(
+                    seed,
+                    shape,
+                    faults.isEmpty() ? List.of(planner.fault(FaultClass.ROLLING_RESTART, BEGIN_NANOS)) : faults);
+        }
         // One seed in four has groups: they cost time, and disturb nobody else's records.
         boolean groups = shape.members() == 0 && random.stream("members").nextInt(4) == 0;
         return new FaultPlan(seed, groups ? shape.withMembers(4) : shape, new FaultPlanner(random, shape).draw());

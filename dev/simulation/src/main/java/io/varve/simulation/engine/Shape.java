@@ -23,6 +23,7 @@ public record Shape(
     private static final long SECOND = 1_000_000_000L;
     private static final String TRANSACTIONS = " transactions";
     private static final String QUEUES = " queues";
+    private static final String WITH_MQTT = " mqtt";
 
     /**
      * Five nodes, three voters, eight partitions; faults for half a minute, then more than the 37 s that the slowest rules need together: a connection that
@@ -31,18 +32,34 @@ public record Shape(
     public static final Shape USUAL = new Shape(5, 3, 8, 4, 3, 30 * SECOND, 72 * SECOND);
 
     /**
+     * Four nodes, whose only clients are MQTT devices and the operator. A run ends as soon as it has settled. The limit allows for a shared subscription, which
+     * may notice only after a minute that a member is gone.
+     */
+    public static final Shape MQTT =
+            new Shape(4, 3, 2, 0, 0, 20 * SECOND, 150 * SECOND, new Extras(0, false, false, true));
+
+    /**
      * The clients that only some runs have.
      *
      * @param members of groups; without any there are no groups
      * @param transactions whether there are transactional clients and conditional appends
      * @param queues whether there are queues and their workers
+     * @param mqtt whether MQTT devices and their topics replace the usual topics
      */
-    public record Extras(int members, boolean transactions, boolean queues) {}
+    public record Extras(int members, boolean transactions, boolean queues, boolean mqtt) {}
 
     /** Without groups, transactions and queues. */
     public Shape(
             int nodes, int voters, int partitions, int producers, int consumers, long faultsEndNanos, long endNanos) {
-        this(nodes, voters, partitions, producers, consumers, faultsEndNanos, endNanos, new Extras(0, false, false));
+        this(
+                nodes,
+                voters,
+                partitions,
+                producers,
+                consumers,
+                faultsEndNanos,
+                endNanos,
+                new Extras(0, false, false, false));
     }
 
     /**
@@ -65,16 +82,20 @@ public record Shape(
         return extras.queues();
     }
 
+    public boolean mqtt() {
+        return extras.mqtt();
+    }
+
     public Shape withMembers(int newMembers) {
-        return with(new Extras(newMembers, transactions(), queues()));
+        return with(new Extras(newMembers, transactions(), queues(), mqtt()));
     }
 
     public Shape withTransactions(boolean enabled) {
-        return with(new Extras(members(), enabled, queues()));
+        return with(new Extras(members(), enabled, queues(), mqtt()));
     }
 
     public Shape withQueues(boolean enabled) {
-        return with(new Extras(members(), transactions(), enabled));
+        return with(new Extras(members(), transactions(), enabled, mqtt()));
     }
 
     private Shape with(Extras changed) {
@@ -100,13 +121,17 @@ public record Shape(
         return text
                 + (members() == 0 ? "" : " members=" + members())
                 + (transactions() ? TRANSACTIONS : "")
-                + (queues() ? QUEUES : "");
+                + (queues() ? QUEUES : "")
+                + (mqtt() ? WITH_MQTT : "");
     }
 
     static Shape parse(String text) {
         long[] values = new long[8];
-        String[] words =
-                text.replace(TRANSACTIONS, "").replace(QUEUES, "").trim().split(" +", -1);
+        String[] words = text.replace(TRANSACTIONS, "")
+                .replace(QUEUES, "")
+                .replace(WITH_MQTT, "")
+                .trim()
+                .split(" +", -1);
         String[] names = {"nodes", "voters", "partitions", "producers", "consumers", "faultsEnd", "end", "members"};
         int wanted = words.length < names.length ? names.length - 1 : names.length; // the last one may be left out
         for (int i = 0; i < wanted; i++) {
@@ -124,6 +149,7 @@ public record Shape(
                 (int) values[4],
                 values[5] * 1000,
                 values[6] * 1000,
-                new Extras((int) values[7], text.contains(TRANSACTIONS), text.contains(QUEUES)));
+                new Extras(
+                        (int) values[7], text.contains(TRANSACTIONS), text.contains(QUEUES), text.contains(WITH_MQTT)));
     }
 }

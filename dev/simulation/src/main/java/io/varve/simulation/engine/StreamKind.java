@@ -16,5 +16,7 @@ public enum StreamKind {
     /** From a client to a node: batches. */
     PRODUCE,
     /** From a client to a node: everything else. */
-    CLIENT
+    CLIENT,
+    /** From a device to a node, or between the MQTT cores of two nodes. */
+    MQTT
 }

@@ -90,7 +90,7 @@ public final class Trace {
 
     private static String text(Object detail) {
         try {
-            return detail.toString();
+            return detail.toString().replaceAll("\n *", " ");
         } catch (RuntimeException e) {
             return detail.getClass().getSimpleName() + " (" + e + ")"; // a failure must be told to its end
         }

@@ -4,6 +4,8 @@ package io.varve.simulation.node;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.simulation.check.MqttChecks;
+import io.varve.simulation.check.Violation;
 import io.varve.simulation.client.OperatorView;
 import io.varve.simulation.client.ProducerKind;
 import io.varve.simulation.client.ProducerSetup;
@@ -48,6 +50,7 @@ final class ClientWorkload implements World.Administration {
     private final VoterTraffic voters;
     private final TransactionTraffic transactions;
     private final QueueTraffic queues;
+    private final MqttTraffic devices;
     private int created;
 
     ClientWorkload(World world, OperatorView view) {
@@ -74,6 +77,7 @@ final class ClientWorkload implements World.Administration {
         this.voters = new VoterTraffic(world);
         this.transactions = new TransactionTraffic(world, view, operator, TOPICS, partitionsEach());
         this.queues = new QueueTraffic(world, view, operator);
+        this.devices = new MqttTraffic(world, view, operator);
     }
 
     private ProducerSetup setup(int number) {
@@ -111,11 +115,15 @@ final class ClientWorkload implements World.Administration {
         groups.begin();
         transactions.begin();
         queues.begin();
+        devices.begin();
         new AccessTraffic(world, view, operator).begin();
     }
 
     /** Until both topics are there: the first attempts may come before there are enough nodes. */
     private void createTopics() {
+        if (world.plan().shape().mqtt()) {
+            return;
+        }
         MetadataImage image = view.committed();
         boolean all = true;
         for (String topic : TOPICS) {
@@ -135,6 +143,7 @@ final class ClientWorkload implements World.Administration {
         producers.forEach(SimProducer::stop);
         transactions.stop();
         queues.stop();
+        devices.stop();
     }
 
     /** Batches of which nobody has heard yet what became of them. */
@@ -145,6 +154,11 @@ final class ClientWorkload implements World.Administration {
     /** Returns the number of calls to transaction coordinators that have no final answer. */
     int waitingForCoordinators() {
         return transactions.waiting();
+    }
+
+    /** Returns what MQTT devices and their sessions still lack (L12). */
+    List<Violation> missingOfDevices() {
+        return devices.missing();
     }
 
     void stop() {
@@ -170,11 +184,15 @@ final class ClientWorkload implements World.Administration {
                 }
             }
             case TOPIC_DELETE -> {
-                if (!TOPICS.contains(topic.name())) {
+                if (!TOPICS.contains(topic.name()) && !topic.name().equals(MqttChecks.TOPIC)) {
                     operator.deleteTopic(topic);
                 }
             }
-            case TOPIC_RECREATE -> operator.recreateTopic(topic);
+            case TOPIC_RECREATE -> {
+                if (!topic.name().equals(MqttChecks.TOPIC)) {
+                    operator.recreateTopic(topic);
+                }
+            }
             case PARTITION_ADD -> {
                 if (topic.partitions().size() < MAX_PARTITIONS) {
                     operator.addPartitions(topic, topic.partitions().size() + 1);

@@ -81,7 +81,11 @@ public final class ClusterRun implements SeedRun {
                 world.begin();
                 world.log().onCommit(this::committed);
                 scheduler.at(START_NANOS, "traffic begins", traffic::begin);
-                until(plan.shape().endNanos() - QUIET_NANOS, checker::hasRecovered);
+                if (plan.shape().mqtt()) {
+                    until(plan.shape().faultsEndNanos() + 2 * SECOND);
+                } else {
+                    until(plan.shape().endNanos() - QUIET_NANOS, checker::hasRecovered);
+                }
                 traffic.stopProducing();
                 until(plan.shape().endNanos(), this::isSettled);
                 if (failure == null && scheduler.executed() < options.maxEvents()) {
@@ -120,11 +124,13 @@ public final class ClusterRun implements SeedRun {
             }
         }
 
-        /** A run with transactions or queues stops waiting in the first second in which the condition holds and no request can be in limbo. */
+        /** A run with transactions, queues or MQTT stops waiting in the first second in which the condition holds and no request can be in limbo. */
         private void until(long limitNanos, BooleanSupplier condition) {
             long nanos =
                     Math.max(plan.shape().faultsEndNanos() + RequestLimbo.DELAY_MAX_NANOS, scheduler.now() + SECOND);
-            boolean endsEarly = plan.shape().transactions() || plan.shape().queues();
+            boolean endsEarly = plan.shape().transactions()
+                    || plan.shape().queues()
+                    || plan.shape().mqtt();
             for (; endsEarly && nanos < limitNanos; nanos += SECOND) {
                 until(nanos);
                 if (failure != null || condition.getAsBoolean()) {
@@ -137,7 +143,8 @@ public final class ClusterRun implements SeedRun {
         private boolean isSettled() {
             return traffic.waiting() == 0
                     && traffic.waitingForCoordinators() == 0
-                    && checker.unhealed().isEmpty();
+                    && checker.unhealed().isEmpty()
+                    && traffic.missingOfDevices().isEmpty();
         }
 
         private void until(long nanos) {
@@ -160,6 +167,8 @@ public final class ClusterRun implements SeedRun {
                 fail("L4", traffic.waiting() + " batches are still open");
             } else if (traffic.waitingForCoordinators() > 0) {
                 fail("L10", traffic.waitingForCoordinators() + " calls to transaction coordinators have no answer");
+            } else {
+                traffic.missingOfDevices().stream().findFirst().ifPresent(this::fail);
             }
         }
 
@@ -176,7 +185,10 @@ public final class ClusterRun implements SeedRun {
                     scheduler.executed(),
                     scheduler.now(),
                     new SeedResult.Traffic(
-                            checker.acknowledgedBatches(), checker.transactionCounts(), checker.queueCounts()),
+                            checker.acknowledgedBatches(),
+                            checker.transactionCounts(),
+                            checker.queueCounts(),
+                            checker.mqtt().counts()),
                     elections,
                     world.truncations(),
                     world.pressure(),

@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The group coordinator of a simulated process, on a loop in virtual time. It passes the node's events on to the coordinators of transactions and queues, if it has them. */
+/** The group coordinator of a simulated process, on a loop in virtual time. It passes the node's events on to the coordinators of transactions, queues and MQTT, if it has them. */
 final class NodeGroups {
     private final NodeServices node;
     private final GroupCoordinator coordinator;
@@ -24,6 +24,7 @@ final class NodeGroups {
     private final List<InternalTopic> topics = new ArrayList<>();
     private @Nullable NodeTransactions transactions;
     private @Nullable NodeQueues queues;
+    private @Nullable SimMqtt devices;
 
     /** @param image the newest that the process has heard of */
     NodeGroups(NodeServices node, Supplier<MetadataImage> image, Loop.Factory loops) {
@@ -52,6 +53,15 @@ final class NodeGroups {
         topics.add(attached.topic());
     }
 
+    void attach(SimMqtt attached) {
+        devices = attached;
+        topics.add(attached.mqtt.topic());
+    }
+
+    SimMqtt mqtt() {
+        return Objects.requireNonNull(devices);
+    }
+
     NodeTransactions transactions() {
         return Objects.requireNonNull(transactions);
     }
@@ -67,6 +77,9 @@ final class NodeGroups {
         }
         if (queues != null) {
             queues.isolated(now);
+        }
+        if (devices != null) {
+            devices.mqtt.cores().runtime().onIsolated(now);
         }
     }
 
@@ -98,6 +111,9 @@ final class NodeGroups {
         topics.forEach(InternalTopic::imageChanged);
         if (queues != null) {
             queues.imageChanged();
+        }
+        if (devices != null) {
+            devices.mqtt.imageChanged();
         }
     }
 }

@@ -14,6 +14,7 @@ import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
 import io.varve.replication.PeerPort;
 import io.varve.replication.port.Resignation;
+import io.varve.simulation.check.MqttChecks;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.LogId;
@@ -139,8 +140,11 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
     void maintain(long nowMillis, SimRandom random) {
         for (HostedReplica each : watch.all()) {
             Partition partition = each.partition();
-            boolean isInternal = partition.name().startsWith("__");
-            if (!isInternal && random.nextInt(ONE_IN_TRIM) == 0) {
+            boolean isKept = partition.name().startsWith("__")
+                    || partition
+                            .name()
+                            .equals(MqttChecks.TOPIC + "-" + partition.id().partition());
+            if (!isKept && random.nextInt(ONE_IN_TRIM) == 0) {
                 long start = each.log().logStartOffset();
                 long length = Math.max(0, partition.highWatermark() - start);
                 var unused = partition

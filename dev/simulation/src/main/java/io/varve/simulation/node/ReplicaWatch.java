@@ -121,6 +121,9 @@ final class ReplicaWatch implements ReplicaProbe {
         HostedReplica replica = open.get(id);
         boolean isQueueState = replica != null && replica.partition().name().startsWith(QueueStates.TOPIC.name());
         events.queues().staged(staging.batchId(), chunk.nioBuffer(), isQueueState);
+        if (replica != null) {
+            events.mqtt().staged(id, replica.partition().name(), staging.batchId(), chunk.nioBuffer());
+        }
         if (chunk.isTransactional()) {
             events.transactions().staged(staging.batchId(), chunk.nioBuffer());
         } else if (replica != null && replica.partition().name().startsWith(TransactionSettings.TOPIC.name())) {

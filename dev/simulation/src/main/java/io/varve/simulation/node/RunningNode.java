@@ -165,6 +165,9 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         if (world.plan().shape().queues()) {
             groups.attach(new NodeQueues(host, world, this, front, this::openLoop));
         }
+        if (world.plan().shape().mqtt()) {
+            groups.attach(new SimMqtt(host, world, this, this::openLoop));
+        }
         directory.onOffline(cause -> loop.post("directory offline", this::directoryFailed));
         replicas.watch().tellAllRecovered();
         world.network().listen(host.nodeId(), this::accept);
@@ -213,7 +216,8 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
                         .sum());
     }
 
-    private @Nullable Partition partition(LogId id) {
+    @Nullable
+    Partition partition(LogId id) {
         HostedReplica found = replicas.find(id);
         return found == null ? null : found.partition();
     }
@@ -274,6 +278,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
                 hello.equals(SimReach.HELLO)
                         ? SimReach.accept(stream, this::report)
                         : control.voters().accept(stream);
+            case MQTT -> groups.mqtt().accept(stream, hello);
             case PRODUCE, CLIENT -> host.clientDoor().accept(stream, loop, front, groups);
         };
     }

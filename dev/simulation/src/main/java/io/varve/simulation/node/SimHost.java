@@ -56,7 +56,8 @@ public final class SimHost {
         this.random = world.random().stream("host", nodeId);
         this.pace = new DiskPace(world.scheduler());
         this.disk = newDisk();
-        this.upgraded = world.random().stream("release").nextInt(4) > 0;
+        this.upgraded =
+                world.plan().shape().mqtt() || world.random().stream("release").nextInt(4) > 0;
     }
 
     private SimFs newDisk() {

@@ -8,6 +8,7 @@ import io.varve.queue.state.QueueStates;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.leader.LeaderSettings;
 import io.varve.replication.link.LinkSettings;
+import io.varve.simulation.check.MqttChecks;
 import io.varve.storage.CompactionSettings;
 import io.varve.storage.Durability;
 import io.varve.storage.JournalSettings;
@@ -28,7 +29,7 @@ final class TightLimits {
     private static final long STAGED_BYTES_MAX = 64 << 10;
     private static final int SEGMENT_BYTES = 2 << 10;
 
-    /** The batches of queue state are ten times as large as others, and each would nearly fill a segment. */
+    /** The batches of queue state and of MQTT are ten times as large as others, and each would nearly fill a segment. */
     private static final int STATE_SEGMENT_BYTES = 32 << 10;
 
     /** Short enough that followers which were away for a while find nothing to go on from. */
@@ -61,10 +62,14 @@ final class TightLimits {
     static TopicSettings topic(TopicImage topic, int nodeId) {
         ReplicaSettings normal = TopicSettings.of(topic, nodeId).replica();
         Durability durability = normal.durability();
-        boolean isKept = topic.internal() || QueueTraffic.TOPICS.contains(topic.name());
+        boolean isKept = topic.internal()
+                || QueueTraffic.TOPICS.contains(topic.name())
+                || topic.name().startsWith(MqttChecks.TOPIC);
+        boolean hasLargeBatches =
+                topic.name().equals(QueueStates.TOPIC.name()) || topic.name().contains(MqttChecks.TOPIC);
         LogSettings log = new LogSettings(
                 durability,
-                topic.name().equals(QueueStates.TOPIC.name()) ? STATE_SEGMENT_BYTES : SEGMENT_BYTES,
+                hasLargeBatches ? STATE_SEGMENT_BYTES : SEGMENT_BYTES,
                 SEGMENT_AGE,
                 0,
                 LogSettings.DEFAULT.maxBatchBytes(),

@@ -2,6 +2,7 @@
 package io.varve.simulation.node;
 
 import io.netty.buffer.Unpooled;
+import io.varve.proto.internal.v1.MqttFrame;
 import io.varve.replication.link.PeerFrame;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.simulation.client.ClientAnswer;
@@ -78,6 +79,8 @@ final class WireTransfer implements Transfer {
             return request.sizeBytes();
         } else if (payload instanceof ClientAnswer answer) {
             return answer.sizeBytes();
+        } else if (payload instanceof MqttFrame frame) {
+            return FRAME_BYTES + frame.getSerializedSize();
         }
         return FRAME_BYTES;
     }

@@ -106,11 +106,16 @@ public final class World implements FaultTarget {
 
     /** One more machine, for clients. */
     public ClientHost newClient() {
+        NodeProcess process = newClientProcess();
+        return new ClientMachine(process, network, random.stream("client", process.node()));
+    }
+
+    NodeProcess newClientProcess() {
         int node = FIRST_CLIENT + clients.size();
         clients.add(node);
         NodeProcess process = machine(node);
         process.start();
-        return new ClientMachine(process, network, random.stream("client", node));
+        return process;
     }
 
     public void administration(Administration by) {
@@ -190,6 +195,11 @@ public final class World implements FaultTarget {
 
     public FaultPlan plan() {
         return plan;
+    }
+
+    /** Returns the time of a wall clock without faults. */
+    long trueWallMillis() {
+        return START_MILLIS + scheduler.now() / 1_000_000;
     }
 
     long wallMillis(int node) {

@@ -20,6 +20,7 @@ final class Campaign {
     private final LongFunction<Shape> shapes;
     private final Tally tally = new Tally();
     private final AtomicReference<@Nullable Failed> failed = new AtomicReference<>();
+    private @Nullable Consumer<Failed> onFailure;
 
     /** @param shapes supplies the shape of each seed */
     Campaign(SeedRun world, LongFunction<Shape> shapes) {
@@ -29,6 +30,11 @@ final class Campaign {
 
     /** A seed that failed. */
     record Failed(FaultPlan plan, SeedResult result, SeedResult.Failure failure) {}
+
+    /** Makes the campaign continue after a failure. The listener is called on the thread that ran the seed. */
+    void keepGoing(Consumer<Failed> listener) {
+        onFailure = listener;
+    }
 
     Tally tally() {
         return tally;
@@ -57,13 +63,17 @@ final class Campaign {
 
     private void work(AtomicLong next, long end, Consumer<Tally> done) {
         long seed = next.getAndIncrement();
-        while (seed < end && failed.get() == null) {
+        while (seed < end && (onFailure != null || failed.get() == null)) {
             FaultPlan plan = FaultPlanner.plan(seed, shapes.apply(seed));
             SeedResult result = runOne(plan);
             tally.add(result.stats());
             SeedResult.Failure failure = result.failure();
             if (failure != null) {
-                failed.compareAndSet(null, new Failed(plan, result, failure));
+                Failed found = new Failed(plan, result, failure);
+                failed.compareAndSet(null, found);
+                if (onFailure != null) {
+                    onFailure.accept(found);
+                }
             }
             done.accept(tally);
             seed = next.getAndIncrement();

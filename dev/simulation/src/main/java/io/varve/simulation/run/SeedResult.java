@@ -46,9 +46,13 @@ public record SeedResult(@Nullable Failure failure, Stats stats, long traceHash)
         }
     }
 
-    /** The maps say how often each kind of event of transactions and of queues occurred, by its name in the report. */
-    public record Traffic(long acknowledgedBatches, Map<String, Long> transactions, Map<String, Long> queues) {
-        public static final Traffic NONE = new Traffic(0, Map.of(), Map.of());
+    /** The maps say how often each kind of event of transactions, of queues and of MQTT occurred, by its name in the report. */
+    public record Traffic(
+            long acknowledgedBatches,
+            Map<String, Long> transactions,
+            Map<String, Long> queues,
+            Map<String, Long> mqtt) {
+        public static final Traffic NONE = new Traffic(0, Map.of(), Map.of(), Map.of());
     }
 
     /** @param links that held too much, so that leaders were asked to wait; {@code busy}: what was refused for that reason */

@@ -8,6 +8,9 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +63,12 @@ public final class SimMain implements Callable<Integer> {
                     "add queues and their workers to every seed, or to none (default: to seeds 3, 6, 11, 14 and so on)")
     private @Nullable Boolean queues;
 
+    @Option(names = "--mqtt", description = "simulate MQTT devices instead of the other clients, on a smaller cluster")
+    private boolean mqtt;
+
+    @Option(names = "--keep-going", description = "continue after a seed fails, and list all failed seeds")
+    private boolean keepGoing;
+
     @Option(names = "--shrink", description = "look for a smaller schedule that fails, and save it")
     private boolean shrink;
 
@@ -80,6 +89,10 @@ public final class SimMain implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (mqtt && (members > 0 || Boolean.TRUE.equals(transactions) || Boolean.TRUE.equals(queues))) {
+            out.println("error: --mqtt cannot be combined with --members, --transactions or --queues");
+            return 2;
+        }
         Campaign.Failed failed;
         if (plan != null) {
             failed = one(FaultPlan.parse(Files.readString(plan)));
@@ -91,12 +104,14 @@ public final class SimMain implements Callable<Integer> {
         if (failed == null) {
             return 0;
         }
-        tell(failed);
+        if (!keepGoing || shrink || plan != null || seed != null) {
+            tell(failed);
+        }
         return 1;
     }
 
     private Shape shape(long ofSeed) {
-        Shape usual = Shape.usual(ofSeed).withMembers(members);
+        Shape usual = mqtt ? Shape.MQTT : Shape.usual(ofSeed).withMembers(members);
         return usual.withTransactions(transactions == null ? usual.transactions() : transactions)
                 .withQueues(queues == null ? usual.queues() : queues);
     }
@@ -114,11 +129,22 @@ public final class SimMain implements Callable<Integer> {
 
     private Campaign.@Nullable Failed many() throws InterruptedException {
         Campaign campaign = new Campaign(world, this::shape);
+        Set<Long> failedSeeds = Collections.synchronizedSet(new TreeSet<>());
+        if (keepGoing) {
+            campaign.keepGoing(one -> {
+                failedSeeds.add(one.plan().seed());
+                out.println("seed " + one.plan().seed() + " failed: "
+                        + one.failure().text().lines().findFirst().orElse(""));
+            });
+        }
         Campaign.Failed failed;
         try (CampaignProgress progress = new CampaignProgress(seeds, out)) {
             failed = campaign.run(from, seeds, Math.max(1, threads), progress::show);
         }
         campaign.tally().report().forEach(out::println);
+        if (keepGoing) {
+            out.println("failed seeds: " + (failedSeeds.isEmpty() ? "none" : failedSeeds));
+        }
         return failed;
     }
 
@@ -141,7 +167,7 @@ public final class SimMain implements Callable<Integer> {
         out.println("  " + failure.text());
         out.println("again with: dev/sim --seed " + found.plan().seed() + (members == 0 ? "" : " --members " + members)
                 + (transactions == null ? "" : transactions ? " --transactions" : " --no-transactions")
-                + (queues == null ? "" : queues ? " --queues" : " --no-queues"));
+                + (queues == null ? "" : queues ? " --queues" : " --no-queues") + (mqtt ? " --mqtt" : ""));
     }
 
     private static String text(Campaign.Failed failed) {

@@ -20,6 +20,7 @@ final class Tally {
     private final Map<FaultClass, Integer> faults = new EnumMap<>(FaultClass.class); // guarded by this
     private final Map<String, Long> transactions = new TreeMap<>(); // guarded by this
     private final Map<String, Long> queues = new TreeMap<>(); // guarded by this
+    private final Map<String, Long> mqtt = new TreeMap<>(); // guarded by this
     private double virtualSeconds; // guarded by this
     private long events; // guarded by this
 
@@ -28,6 +29,7 @@ final class Tally {
         stats.faults().forEach((what, count) -> faults.merge(what, count, Integer::sum));
         stats.traffic().transactions().forEach((what, count) -> transactions.merge(what, count, Long::sum));
         stats.traffic().queues().forEach((what, count) -> queues.merge(what, count, Long::sum));
+        stats.traffic().mqtt().forEach((what, count) -> mqtt.merge(what, count, Long::sum));
         virtualSeconds += stats.virtualNanos() / NANOS;
         events += stats.events();
     }
@@ -94,6 +96,7 @@ final class Tally {
                 10.0 * all.stream().mapToLong(s -> s.pressure().busy()).sum() / all.size()));
         addCounts(lines, "transactions", transactions);
         addCounts(lines, "queues", queues);
+        addCounts(lines, "MQTT", mqtt);
         lines.add("faults per 100 seeds: "
                 + faults.entrySet().stream()
                         .map(e -> String.format(Locale.ROOT, "%s %.0f", e.getKey(), 100.0 * e.getValue() / all.size()))

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.check;
+
+import io.varve.proto.internal.v1.AttachConnection;
+import io.varve.pubsub.device.FromDevice;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Set;
+
+/** The history of one connection of a device. The device and its node pass it to {@link MqttChecks} with each event. */
+public final class MqttConnection {
+    final int number;
+    final AttachConnection connect;
+    final MqttInbox inbox;
+    final Set<Integer> openPacketIds = new HashSet<>();
+    final Deque<FromDevice.Publish> unanswered = new ArrayDeque<>();
+
+    /** Its place among the connections that shards have committed; 0 if none has. */
+    int order;
+
+    long openedMillis;
+    /** A lower bound of when the session lost it. */
+    long lostMillis;
+
+    boolean isSessionPresent;
+    boolean isAccepted;
+    boolean isEndedByDevice;
+    boolean hasSentDisconnect;
+    boolean isDisconnectConfirmed;
+    boolean isWillDue;
+    boolean isEndedByCleanStart;
+
+    MqttConnection(int number, AttachConnection connect, MqttInbox inbox) {
+        this.number = number;
+        this.connect = connect;
+        this.inbox = inbox;
+    }
+
+    public AttachConnection connect() {
+        return connect;
+    }
+
+    String clientId() {
+        return connect.getClientId();
+    }
+
+    long willDelayMillis() {
+        return 1000 * Math.min(connect.getWillDelaySeconds(), connect.getExpirySeconds());
+    }
+
+    @Override
+    public String toString() {
+        return "connection " + number + " of " + clientId();
+    }
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.check;
+
+import io.varve.proto.v1.MqttMessage;
+import io.varve.pubsub.link.MqttObserver;
+import io.varve.record.LogRecord;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/** The committed messages of a run with MQTT, and what its checks share. */
+final class MqttTruth {
+    /** One committed record. A message of QoS 1 may have several. */
+    record Logged(PartitionTruth partition, int offset, MqttMessage message) {
+        boolean isTrimmed() {
+            return offset < partition.decidedStart;
+        }
+
+        @Override
+        public String toString() {
+            return idOf(message) + " (" + message.getTopic() + ", QoS " + message.getQos() + ", partition "
+                    + partition.id.partition() + ", offset " + offset + ")";
+        }
+    }
+
+    final Evidence evidence;
+    final Map<String, Long> counts = new TreeMap<>();
+    /** The records of each staged batch of the routed topic and of the state topic, by batch id. */
+    final Map<Long, List<LogRecord>> batches = new HashMap<>();
+
+    final Set<PartitionTruth> shards = new LinkedHashSet<>();
+    /** The records of each routed partition, by offset. */
+    final Map<PartitionTruth, List<Logged>> logs = new LinkedHashMap<>();
+
+    LongSupplier wallMillis = () -> 0;
+    boolean hasTrueClocks;
+
+    private final Map<String, List<Logged>> copies = new HashMap<>();
+    private final Map<String, List<Logged>> retained = new TreeMap<>();
+    private boolean isExempt;
+
+    MqttTruth(Evidence evidence) {
+        this.evidence = evidence;
+    }
+
+    /** The content type identifies a message, because the payload that deletes a retained message is empty. */
+    static String idOf(MqttMessage message) {
+        return message.getContentType();
+    }
+
+    void add(Logged logged) {
+        Objects.requireNonNull(logs.get(logged.partition())).add(logged);
+        copies.computeIfAbsent(idOf(logged.message()), id -> new ArrayList<>()).add(logged);
+        if (logged.message().getRetain()) {
+            retained.computeIfAbsent(logged.message().getTopic(), name -> new ArrayList<>())
+                    .add(logged);
+        }
+    }
+
+    List<Logged> copiesOf(MqttMessage message) {
+        return copies.getOrDefault(idOf(message), List.of());
+    }
+
+    /** Returns the last retained record of each name that has stayed in one partition, unless a trim may have hidden it from its shard. */
+    List<Logged> lastRetained() {
+        return retained.values().stream()
+                .filter(all -> all.stream()
+                        .allMatch(one -> one.partition() == all.get(0).partition()))
+                .map(all -> all.get(all.size() - 1))
+                .filter(last -> !last.isTrimmed())
+                .toList();
+    }
+
+    Map<PartitionTruth, Integer> endOffsets() {
+        Map<PartitionTruth, Integer> ends = new HashMap<>();
+        logs.forEach((partition, log) -> ends.put(partition, log.size()));
+        return ends;
+    }
+
+    /** Whether a record may be missing at a subscriber. Each such loss must have been counted (M11). */
+    boolean mayBeDropped(Logged logged) {
+        MqttMessage message = logged.message();
+        boolean isExpired = message.hasExpirySeconds()
+                && (!hasTrueClocks
+                        || wallMillis.getAsLong() >= message.getTimestampMs() + 1000 * message.getExpirySeconds());
+        return (isExpired && counts.containsKey(nameOf(MqttObserver.Drop.EXPIRED)))
+                || (logged.isTrimmed() && counts.containsKey(nameOf(MqttObserver.Drop.RETENTION)));
+    }
+
+    static String nameOf(MqttObserver.Drop reason) {
+        return "dropped as " + reason;
+    }
+
+    /** Whether the routed topic or the state topic has had a permitted loss, or was deleted. */
+    boolean isExempt() {
+        isExempt = isExempt
+                || Stream.concat(shards.stream(), logs.keySet().stream())
+                        .anyMatch(one -> one.deleted || one.wasForgiven());
+        return isExempt;
+    }
+
+    void count(String what) {
+        counts.merge(what, 1L, Long::sum);
+    }
+
+    void fail(String invariant, String text) {
+        if (!isExempt()) {
+            evidence.report(invariant, null, text);
+        }
+    }
+}
