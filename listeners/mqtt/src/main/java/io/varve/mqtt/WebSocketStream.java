@@ -3,6 +3,7 @@ package io.varve.mqtt;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -19,8 +20,9 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
@@ -51,7 +53,6 @@ final class WebSocketStream extends SimpleChannelInboundHandler<Object> {
     private static final List<String> SUBPROTOCOLS = List.of("mqtt", "mqttv3.1");
     private static final Pattern LOOPBACK_ORIGIN =
             Pattern.compile("(?i)https?://(localhost|127(\\.\\d{1,3}){3}|\\[::1])(:\\d+)?");
-    private static final int HTTP_BYTES_MAX = 8 << 10;
 
     /** A frame may hold several packets. */
     private static final int SPARE_FRAME_BYTES = 1 << 20;
@@ -59,6 +60,7 @@ final class WebSocketStream extends SimpleChannelInboundHandler<Object> {
     private final DeviceLimits limits;
     private @Nullable Frames frames;
     private @Nullable ChannelFuture pong;
+    private int requestBytes;
     private boolean ended;
 
     WebSocketStream(DeviceLimits limits) {
@@ -66,7 +68,7 @@ final class WebSocketStream extends SimpleChannelInboundHandler<Object> {
     }
 
     void addTo(ChannelPipeline pipeline) {
-        pipeline.addLast(new HttpServerCodec(HTTP_BYTES_MAX, HTTP_BYTES_MAX, HTTP_BYTES_MAX), this);
+        pipeline.addLast(new HttpResponseEncoder(), new Requests(), this);
     }
 
     boolean isOpen() {
@@ -74,7 +76,7 @@ final class WebSocketStream extends SimpleChannelInboundHandler<Object> {
     }
 
     int bufferedBytes() {
-        return frames == null ? HTTP_BYTES_MAX : frames.bufferedBytes();
+        return frames == null ? requestBytes : frames.bufferedBytes();
     }
 
     /** Sends the closing frame, and discards all further input. */
@@ -84,7 +86,7 @@ final class WebSocketStream extends SimpleChannelInboundHandler<Object> {
         }
         ended = true;
         ChannelHandler decoder = frames == null
-                ? channel.pipeline().get(HttpServerCodec.class)
+                ? channel.pipeline().get(Requests.class)
                 : channel.pipeline().get(Frames.class);
         if (decoder != null) {
             channel.pipeline().remove(decoder);
@@ -188,6 +190,15 @@ final class WebSocketStream extends SimpleChannelInboundHandler<Object> {
                 .setInt(HttpHeaderNames.CONTENT_LENGTH, response.content().readableBytes());
         var unused = ctx.writeAndFlush(response);
         ctx.fireUserEventTriggered(DeviceRefusal.protocolError(why));
+    }
+
+    /** Counts the bytes of the request, which count against the node's budget until it is complete. */
+    private final class Requests extends HttpRequestDecoder {
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object bytes) throws Exception {
+            requestBytes = (int) Math.min(SPARE_FRAME_BYTES, (long) requestBytes + ((ByteBuf) bytes).capacity());
+            super.channelRead(ctx, bytes);
+        }
     }
 
     /** Reveals the size of an incomplete frame, which counts against the node's budget. */

@@ -27,8 +27,6 @@ public final class Devices {
     /** Sockets beyond the limit of connections, so that their clients can be told why they are refused. */
     private static final int SPARE_SOCKETS = 1_000;
 
-    private static final int LOGINS_MAX = 500;
-
     final DeviceSessions sessions;
     final Supplier<MetadataImage> image;
     final MemoryBudget produceBudget;
@@ -40,7 +38,6 @@ public final class Devices {
     private final DeviceBuffers input;
     private final DeviceBuffers output;
     private final AtomicInteger sockets = new AtomicInteger();
-    private final AtomicInteger logins = new AtomicInteger();
 
     public Devices(
             DeviceLimits limits,
@@ -102,16 +99,14 @@ public final class Devices {
     }
 
     /** Whether another login may start. Otherwise the listener leaves the CONNECT unread for now. */
-    public boolean takesLogin() {
-        return logins.get() < LOGINS_MAX;
+    public boolean takesLogin(ListenerPolicy policy, InetAddress address) {
+        return authentication.takesPassword(new Origin(policy.name(), address));
     }
 
     /** Authenticates a client, and waits until MQTT is available. Completes on any thread; {@link DeviceRefusal#of} translates a failure. */
     public CompletableFuture<Device> login(Login login, String clientId) {
-        logins.incrementAndGet();
         return CompletableFuture.completedFuture(login)
                 .thenCompose(this::authenticate)
-                .whenComplete((caller, failure) -> logins.decrementAndGet())
                 .thenCompose(caller -> sessions.ready()
                         .thenApply(ready -> new Device(this, caller.during("MQTT", clientId, Duration.ZERO))));
     }

@@ -5,10 +5,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.mqtt.MqttMessageType;
-import io.netty.handler.codec.mqtt.MqttVersion;
 import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.mqtt.device.Device;
-import io.varve.broker.mqtt.device.DeviceLimits;
 import io.varve.broker.mqtt.device.DeviceObserver.Disconnect;
 import io.varve.broker.mqtt.device.DeviceRefusal;
 import io.varve.broker.mqtt.device.Devices;
@@ -16,14 +14,12 @@ import io.varve.broker.security.ClientText;
 import io.varve.mqtt.packet.FixedHeader;
 import io.varve.mqtt.packet.Packet;
 import io.varve.mqtt.packet.PacketReader;
-import io.varve.mqtt.packet.PacketWriter;
 import io.varve.proto.internal.v1.AttachConnection;
 import io.varve.pubsub.device.FromDevice;
 import io.varve.pubsub.device.ReasonCodes;
 import io.varve.pubsub.device.ToDevice;
 import io.varve.transport.SocketServer;
 import java.util.List;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * and then calls the cores and the socket once. <i>Confined to the connection's event loop</i>, except for the methods of {@link Device.Listener}.
  */
 public final class ConnectionCore implements Device.Listener {
-    private static final int CONNECT_BYTES_MAX = 16 << 10;
     private static final long CONNECT_SECONDS = 10;
     private static final long LOGIN_SECONDS = 30;
     private static final long RETRY_NANOS = Turns.SECOND / 10;
@@ -58,16 +53,12 @@ public final class ConnectionCore implements Device.Listener {
     private final Devices devices;
     private final Turns turns;
     private final Inbox inbox;
+    private final Negotiation terms;
     private State state = State.NEW;
     private Disconnect ending = Disconnect.CONNECTION_LOST;
-    private MqttVersion version = MqttVersion.MQTT_3_1_1;
-    private PacketWriter writer = new PacketWriter(false, Integer.MAX_VALUE, 0, false);
-    private PacketWriter.@Nullable Overrides overrides;
     private @Nullable Device device;
     private @Nullable Conversation conversation;
     private long sinceNanos; // the start of the state; while connected, the client's last activity
-    private int keepAliveSeconds;
-    private boolean persistent;
     private boolean admitted; // the incomplete packet at the head of the inbox
     private boolean paused;
     private boolean inputEnded;
@@ -76,6 +67,7 @@ public final class ConnectionCore implements Device.Listener {
         this.wire = wire;
         this.policy = policy;
         this.devices = devices;
+        this.terms = new Negotiation(devices.limits());
         this.turns = new Turns(wire, this::endOfRead);
         this.inbox = new Inbox(
                 turns, devices.input(), () -> evict(Disconnect.LIMIT, "unprocessed packets (chunk.budget.bytes)"));
@@ -231,7 +223,7 @@ public final class ConnectionCore implements Device.Listener {
             return false;
         }
         ByteBuf bytes = inbox.bytes();
-        FixedHeader header = state == State.NEW ? connectHeader(bytes) : laterHeader(bytes);
+        FixedHeader header = state == State.NEW ? terms.connectHeader(bytes) : laterHeader(bytes);
         if (header == null) {
             return false;
         }
@@ -242,45 +234,23 @@ public final class ConnectionCore implements Device.Listener {
         admitted = bytes.readableBytes() < header.packetBytes();
         paused = admitted
                 ? !inputEnded && !inbox.mayComplete(header.packetBytes())
-                : state == State.NEW && !devices.takesLogin();
+                : state == State.NEW
+                        && !devices.takesLogin(policy, wire.remoteAddress().getAddress());
         if (paused) {
             turns.wakeAt(turns.nanos + RETRY_NANOS);
         }
         if (paused || admitted) {
             return false;
         }
-        Packet packet = PacketReader.read(header, inbox.take(header.packetBytes()), version);
+        Packet packet = PacketReader.read(header, inbox.take(header.packetBytes()), terms.version);
         if (packet instanceof Packet.Connect connect) {
             connect(connect);
         } else if (packet instanceof Packet.Disconnect disconnect) {
             disconnect(disconnect);
         } else {
-            requireNonNull(conversation).receive(packet, header.packetBytes());
+            requireNonNull(conversation).receive(terms.withImpliedOptions(packet), header.packetBytes());
         }
         return true;
-    }
-
-    private @Nullable FixedHeader connectHeader(ByteBuf bytes) {
-        int first = bytes.getUnsignedByte(bytes.readerIndex());
-        if (first >> 4 != MqttMessageType.CONNECT.value() || first == 0x16) {
-            throw DeviceRefusal.protocolError(
-                    switch (first) {
-                        case 0x16 -> "the client began a TLS handshake, but this listener has no TLS";
-                        case 'G' ->
-                            "the client sent an HTTP request, but WebSocket needs a listener with the protocol mqtt-ws";
-                        default -> "the first packet is not CONNECT";
-                    });
-        }
-        FixedHeader header = FixedHeader.peek(bytes);
-        MqttVersion named = header == null ? null : header.peekVersion(bytes);
-        if (named != null) {
-            version = named;
-            writer = new PacketWriter(named == MqttVersion.MQTT_5, Integer.MAX_VALUE, 0, false);
-        }
-        if (header != null) {
-            checkSize(header, Math.min(CONNECT_BYTES_MAX, devices.limits().packetBytes()), "");
-        }
-        return header;
     }
 
     private @Nullable FixedHeader laterHeader(ByteBuf bytes) {
@@ -289,44 +259,13 @@ public final class ConnectionCore implements Device.Listener {
             if (header.type() == MqttMessageType.CONNECT) {
                 throw DeviceRefusal.protocolError("the client sent a second CONNECT");
             }
-            checkSize(header, devices.limits().packetBytes(), " (mqtt.max.packet.bytes)");
+            header.checkSize(devices.limits().packetBytes(), " (mqtt.max.packet.bytes)");
         }
         return header;
     }
 
-    private static void checkSize(FixedHeader header, int limit, String setting) {
-        if (header.packetBytes() > limit) {
-            throw new DeviceRefusal(
-                    DeviceRefusal.PACKET_TOO_LARGE,
-                    header.type() + " has " + header.packetBytes() + " bytes, and the limit is " + limit + setting);
-        }
-    }
-
     private void connect(Packet.Connect connect) {
-        DeviceLimits limits = devices.limits();
-        writer = new PacketWriter(
-                writer.isV5(),
-                connect.packetBytesMax(),
-                Math.min(connect.aliasesMax(), limits.topicAliases()),
-                connect.wantsProblems());
-        AttachConnection.Builder session = connect.session();
-        // Only a client of MQTT 5 can be told to use another keep-alive.
-        boolean capped = writer.isV5()
-                && limits.keepAliveSeconds() > 0
-                && (connect.keepAliveSeconds() == 0 || connect.keepAliveSeconds() > limits.keepAliveSeconds());
-        keepAliveSeconds = capped ? limits.keepAliveSeconds() : connect.keepAliveSeconds();
-        persistent = session.getExpirySeconds() > 0;
-        String assignedId = session.getClientId().isEmpty() ? "auto-" + UUID.randomUUID() : "";
-        overrides = new PacketWriter.Overrides(
-                assignedId,
-                capped ? keepAliveSeconds : -1,
-                session.getExpirySeconds() > limits.sessionExpirySeconds() ? limits.sessionExpirySeconds() : -1);
-        session.setClientId(assignedId.isEmpty() ? session.getClientId() : assignedId)
-                .setExpirySeconds(Math.min(session.getExpirySeconds(), limits.sessionExpirySeconds()))
-                .setReceiveMaximum(Math.min(session.getReceiveMaximum(), limits.inFlight()));
-        if (session.hasWill()) {
-            session.getWillBuilder().setClientId(session.getClientId());
-        }
+        AttachConnection.Builder session = terms.negotiate(connect);
         enter(State.AUTHENTICATING);
         var login = new Devices.Login(
                 policy, wire.remoteAddress().getAddress(), wire.certificates(), connect.user(), connect.password());
@@ -345,7 +284,7 @@ public final class ConnectionCore implements Device.Listener {
     }
 
     private void disconnect(Packet.Disconnect packet) {
-        if (packet.expirySeconds() > 0 && !persistent) {
+        if (packet.expirySeconds() > 0 && !terms.persistent) {
             throw DeviceRefusal.protocolError("DISCONNECT must not set a session expiry if that of CONNECT was 0");
         }
         boolean normal = packet.reason() == ReasonCodes.SUCCESS;
@@ -385,14 +324,9 @@ public final class ConnectionCore implements Device.Listener {
                     turns,
                     devices,
                     client,
-                    writer,
+                    terms.writer,
                     () -> evict(Disconnect.SLOW_SUBSCRIBER, "unsent messages (read.budget.bytes)"));
-            writer.accept(
-                    conversation.outbox.buffer(),
-                    accepted.sessionPresent() && version != MqttVersion.MQTT_3_1,
-                    devices.limits(),
-                    requireNonNull(overrides));
-            overrides = null;
+            terms.accept(conversation.outbox.buffer(), accepted.sessionPresent());
             enter(State.CONNECTED);
             client.connected();
         }
@@ -412,10 +346,10 @@ public final class ConnectionCore implements Device.Listener {
                     "the cluster was not ready for MQTT within " + LOGIN_SECONDS + " s: see varve cluster health");
         }
         if (state == State.CONNECTED
-                && keepAliveSeconds > 0
-                && turns.reached(sinceNanos + keepAliveSeconds * Turns.SECOND * 3 / 2)) {
+                && terms.keepAliveSeconds > 0
+                && turns.reached(sinceNanos + terms.keepAliveSeconds * Turns.SECOND * 3 / 2)) {
             throw new DeviceRefusal(
-                    DeviceRefusal.KEEP_ALIVE_TIMEOUT, "the keep-alive of " + keepAliveSeconds + " s expired");
+                    DeviceRefusal.KEEP_ALIVE_TIMEOUT, "the keep-alive of " + terms.keepAliveSeconds + " s expired");
         }
     }
 
@@ -438,9 +372,9 @@ public final class ConnectionCore implements Device.Listener {
         }
         ByteBuf out = conversation == null ? wire.allocator().buffer() : conversation.outbox.buffer();
         if (refusal.reason() != 0 && state == State.CONNECTED) {
-            writer.disconnect(out, refusal.reason(), refusal.why());
+            terms.writer.disconnect(out, refusal.reason(), refusal.why());
         } else if (refusal.reason() != 0) {
-            writer.refuse(out, refusal.reason(), refusal.why());
+            terms.writer.refuse(out, refusal.reason(), refusal.why());
         }
         if (conversation != null) {
             conversation.outbox.close();

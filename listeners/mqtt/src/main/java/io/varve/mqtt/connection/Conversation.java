@@ -42,7 +42,7 @@ final class Conversation {
         this.devices = devices;
         this.device = device;
         this.writer = writer;
-        this.deliveries = new OpenDeliveries(device);
+        this.deliveries = new OpenDeliveries(device, devices.limits().inFlight());
         this.outbox = new Outbox(turns, devices, device, writer, deliveries, onEvicted);
         this.publishes = new InboundPublishes(turns, devices.limits(), device, writer, outbox);
     }
@@ -133,7 +133,8 @@ final class Conversation {
         denied.stream().forEach(index -> reasons.add(index, ReasonCodes.NOT_AUTHORIZED));
         String why = switch (Collections.max(reasons)) {
             case ReasonCodes.NOT_AUTHORIZED -> "no ACL allows the client to read all topics of the filter";
-            case ReasonCodes.QUOTA_EXCEEDED -> "the session has reached its limit of subscriptions";
+            case ReasonCodes.QUOTA_EXCEEDED ->
+                "the subscription would exceed mqtt.max.subscriptions or mqtt.max.session.bytes";
             case ReasonCodes.UNSPECIFIED_ERROR -> "the filter's route delivers nothing, or a partition has no leader";
             default -> "";
         };

@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 final class Inbox {
     private static final int SMALL_BYTES = 1024;
 
+    /** Aliases of ordinary length are not counted, or an idle client would be the first to be evicted. */
+    private static final int FREE_ALIAS_BYTES = 2048;
+
     private final Turns turns;
     private final DeviceBuffers buffers;
     private final Runnable onEvicted;
@@ -82,7 +85,7 @@ final class Inbox {
         } else if (borrowed || bytes.readableBytes() < bytes.capacity() / 4) {
             moveTo(bytes.readableBytes());
         }
-        int held = bytes.capacity() + turns.wire.bufferedBytes() + (aliasBytes > SMALL_BYTES ? aliasBytes : 0);
+        int held = bytes.capacity() + turns.wire.bufferedBytes() + Math.max(0, aliasBytes - FREE_ALIAS_BYTES);
         if (held == 0) {
             close();
             return false;

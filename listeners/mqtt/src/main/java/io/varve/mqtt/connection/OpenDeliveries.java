@@ -13,13 +13,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The deliveries that a client has not finished. Only the acknowledgements that are due reach the cores, so a client cannot flood them (M11). */
 final class OpenDeliveries {
-    /** Twice the cores' window. */
-    private static final int OPEN_MAX = 128;
-
     private final Device device;
+    private final int openMax;
     private @Nullable IntObjectHashMap<MqttMessageType> next; // the packet that is due for each id
 
-    OpenDeliveries(Device device) {
+    OpenDeliveries(Device device, int window) {
+        this.openMax = 2 * window; // of this connection and of the previous one
         this.device = device;
     }
 
@@ -52,9 +51,9 @@ final class OpenDeliveries {
                     "the client sent " + ack.type() + " for the packet id " + id + ", but " + due + " was due");
         }
         if (received) { // An unknown id can belong to a delivery of the session's previous connection.
-            if (due == null && next != null && next.size() >= OPEN_MAX) {
+            if (due == null && next != null && next.size() >= openMax) {
                 throw DeviceRefusal.protocolError(
-                        "the client sent PUBREC for more than " + OPEN_MAX + " packet ids at once");
+                        "the client sent PUBREC for more than " + openMax + " packet ids at once");
             }
             expect(id, MqttMessageType.PUBREL);
             device.send(new FromDevice.Received(id));

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The first two to five bytes of a packet, by which it is admitted before the rest is buffered. <i>Immutable.</i> */
 public record FixedHeader(MqttMessageType type, int flags, int headerBytes, int packetBytes) {
+    /** The bit of the protocol level by which a Mosquitto bridge identifies itself. */
+    static final int BRIDGE = 0x80;
+
     private static final int BYTES_MAX = 5;
 
     /** Returns the header at the reader index, or null if it is incomplete. */
@@ -32,6 +35,15 @@ public record FixedHeader(MqttMessageType type, int flags, int headerBytes, int 
             }
         }
         throw malformed("the remaining length has more than 4 bytes");
+    }
+
+    /** @param setting names the limit at the end of the refusal */
+    public void checkSize(int limit, String setting) {
+        if (packetBytes > limit) {
+            throw new DeviceRefusal(
+                    DeviceRefusal.PACKET_TOO_LARGE,
+                    type + " has " + packetBytes + " bytes, and the limit is " + limit + setting);
+        }
     }
 
     /** The QoS of a PUBLISH. */
@@ -56,7 +68,7 @@ public record FixedHeader(MqttMessageType type, int flags, int headerBytes, int 
         }
         int level = input.getUnsignedByte(start + 2 + length);
         for (MqttVersion version : MqttVersion.values()) {
-            if (version.protocolName().equals(name) && version.protocolLevel() == level) {
+            if (version.protocolName().equals(name) && version.protocolLevel() == (level & ~BRIDGE)) {
                 return version;
             }
         }

@@ -19,7 +19,8 @@ public sealed interface Packet {
             int keepAliveSeconds,
             int packetBytesMax,
             int aliasesMax,
-            boolean wantsProblems)
+            boolean wantsProblems,
+            boolean bridge)
             implements Packet {}
 
     /** @param alias 0 if there is none; only with an alias may the topic be empty */

@@ -11,6 +11,7 @@ import io.netty.handler.codec.mqtt.MqttConnectMessage;
 import io.netty.handler.codec.mqtt.MqttConnectPayload;
 import io.netty.handler.codec.mqtt.MqttConnectVariableHeader;
 import io.netty.handler.codec.mqtt.MqttMessageIdVariableHeader;
+import io.netty.handler.codec.mqtt.MqttMessageType;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import io.netty.handler.codec.mqtt.MqttPubReplyMessageVariableHeader;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
@@ -46,11 +47,12 @@ public final class PacketReader {
      * @throws DeviceRefusal if the packet is invalid
      */
     public static Packet read(FixedHeader header, ByteBuf bytes, MqttVersion version) {
+        boolean bridge = header.type() == MqttMessageType.CONNECT && normalizeConnect(header, bytes, version);
         PacketChecks.check(header, bytes, version);
         var decoded = SharedDecoder.decode(bytes, version);
         try {
             return switch (header.type()) {
-                case CONNECT -> connect((MqttConnectMessage) decoded, version == MqttVersion.MQTT_5);
+                case CONNECT -> connect((MqttConnectMessage) decoded, version == MqttVersion.MQTT_5, bridge);
                 case PUBLISH -> publish((MqttPublishMessage) decoded);
                 case SUBSCRIBE -> subscribe((MqttSubscribeMessage) decoded);
                 case UNSUBSCRIBE -> unsubscribe((MqttUnsubscribeMessage) decoded);
@@ -73,7 +75,21 @@ public final class PacketReader {
         }
     }
 
-    private static Packet connect(MqttConnectMessage connect, boolean v5) {
+    /** Clears the bits that Netty's decoder would refuse, and returns whether the client is a bridge. */
+    private static boolean normalizeConnect(FixedHeader header, ByteBuf bytes, MqttVersion version) {
+        int level = bytes.readerIndex()
+                + header.headerBytes()
+                + 2
+                + version.protocolName().length();
+        boolean bridge = (bytes.getByte(level) & FixedHeader.BRIDGE) != 0;
+        bytes.setByte(level, version.protocolLevel());
+        if (version == MqttVersion.MQTT_3_1 && level + 1 < bytes.writerIndex()) {
+            bytes.setByte(level + 1, bytes.getByte(level + 1) & ~1); // MQTT 3.1 ignores the reserved flag.
+        }
+        return bridge;
+    }
+
+    private static Packet connect(MqttConnectMessage connect, boolean v5, boolean bridge) {
         MqttConnectVariableHeader header = connect.variableHeader();
         MqttConnectPayload payload = connect.payload();
         MqttProperties properties = header.properties();
@@ -108,7 +124,8 @@ public final class PacketReader {
                 header.keepAliveTimeSeconds(),
                 (int) Math.min(Integer.MAX_VALUE, number(properties, Property.MAXIMUM_PACKET_SIZE, Integer.MAX_VALUE)),
                 (int) number(properties, Property.TOPIC_ALIAS_MAXIMUM, 0),
-                number(properties, Property.REQUEST_PROBLEM_INFORMATION, 1) == 1);
+                number(properties, Property.REQUEST_PROBLEM_INFORMATION, 1) == 1,
+                bridge);
     }
 
     private static void checkClientId(String id, boolean required) {

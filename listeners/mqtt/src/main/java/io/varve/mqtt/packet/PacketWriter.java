@@ -24,8 +24,10 @@ import org.jspecify.annotations.Nullable;
  * Netty's encoder allocates buffers for each and needs a whole payload at once. <i>Confined to the connection's event loop.</i>
  */
 public final class PacketWriter {
-    /** Longer topic names get no alias, which bounds what a connection remembers. */
-    private static final int ALIASED_BYTES_MAX = 256;
+    /** The most that a connection remembers for its aliases. Further topic names get none. */
+    private static final int ALIAS_BYTES_MAX = 1024;
+
+    private static final int ALIAS_ENTRY_BYTES = 80;
 
     private static final int REASON_CHARS_MAX = 1024;
 
@@ -34,6 +36,7 @@ public final class PacketWriter {
     private final int aliasesMax;
     private final boolean wantsProblems;
     private @Nullable Map<String, Integer> aliases;
+    private int aliasBytes;
 
     public PacketWriter(boolean v5, int packetBytesMax, int aliasesMax, boolean wantsProblems) {
         this.v5 = v5;
@@ -171,16 +174,16 @@ public final class PacketWriter {
             propertyBytes += 1 + variableBytes(ids.get(i));
         }
         int alias = 0;
-        if (aliasesMax > 0
-                && topicBytes <= ALIASED_BYTES_MAX
-                && fits(fixedBytes + topicBytes + prefixed(propertyBytes + 3))) {
+        if (aliasesMax > 0 && fits(fixedBytes + topicBytes + prefixed(propertyBytes + 3))) {
+
             if (aliases == null) {
                 aliases = new HashMap<>(2);
             }
             alias = aliases.getOrDefault(message.getTopic(), 0);
             if (alias != 0) {
                 topicBytes = 0;
-            } else if (aliases.size() < aliasesMax) {
+            } else if (aliases.size() < aliasesMax && aliasBytes + ALIAS_ENTRY_BYTES + topicBytes <= ALIAS_BYTES_MAX) {
+                aliasBytes += ALIAS_ENTRY_BYTES + topicBytes;
                 alias = aliases.size() + 1;
                 aliases.put(message.getTopic(), alias);
             }

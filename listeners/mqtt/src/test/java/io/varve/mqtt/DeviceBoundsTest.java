@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mqtt;
+
+import static io.varve.mqtt.Packets.CONNECT_3;
+import static io.varve.mqtt.Packets.CONNECT_5;
+import static io.varve.mqtt.Packets.delivery;
+import static io.varve.mqtt.Packets.message;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.broker.mqtt.device.DeviceLimits;
+import io.varve.broker.mqtt.device.DeviceObserver;
+import io.varve.proto.v1.MqttMessage;
+import io.varve.pubsub.device.FromDevice;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** M11: what clients can make a node hold is bounded, and other clients are still served. */
+class DeviceBoundsTest {
+    private TestDevices node;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        node = new TestDevices(directory);
+    }
+
+    @AfterEach
+    void stop() {
+        node.close();
+    }
+
+    @Test
+    void shouldEndHalfAConnectAfterTenSecondsEvenIfItTrickles() {
+        TestClient client = node.open().send("10 20 'MQTT'").advance(9_999).send("04");
+        assertThat(client.ended).isFalse();
+        client.advance(1).expectSilentEnd();
+    }
+
+    @Test
+    void shouldLimitConnectionsAndSockets() {
+        node.limit(new DeviceLimits(1, 1024, 8, 4, 0, 60, List.of()));
+        TestClient first = node.connect(CONNECT_5);
+        assertThat(node.open().send(CONNECT_5).expectRefusal(0x97)).contains("mqtt.max.connections");
+        first.send("E0[]");
+        node.connect(CONNECT_5);
+        assertThat(Stream.generate(node::open)
+                        .limit(1_100)
+                        .filter(client -> !client.ended)
+                        .count())
+                .isEqualTo(999);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            quoteCharacter = '"',
+            value = {"32['a' 0001], 64", "30['a'], 3000", "62[0001], 64", "82[0001 'a' 00], 1", "A2[0001 'a'], 1"})
+    void shouldStopReadingWhileRequestsAreUnanswered(String packet, int most) {
+        TestClient client = node.connect(CONNECT_3);
+        node.session().hold(true);
+        assertThat(client.send(packet.repeat(4_000)).reading).isFalse();
+        assertThat(node.session().received(FromDevice.class)).hasSizeBetween(1, most);
+        node.session().hold(false);
+        assertThat(client.run().reading).isTrue();
+        assertThat(node.session().received(FromDevice.class)).hasSize(4_000);
+    }
+
+    @Test
+    void shouldStopReadingWhileAnswersAreUnread() {
+        TestClient client = node.connect(CONNECT_3).stopReading().send("C0[]").send("C0[]".repeat(5_000));
+        assertThat(client.reading).isFalse();
+        client.resumeReading().expect("D0[]".repeat(5_001));
+    }
+
+    @Test
+    void shouldKeepUnsolicitedAcknowledgementsFromTheCores() {
+        TestClient client = node.connect(CONNECT_3).send("40[0001] 70[0002] 50[0003]".repeat(1_000));
+        assertThat(node.session().received(FromDevice.class)).hasSize(1);
+        IntStream.range(1, 200).forEach(id -> client.send("50[%04X]".formatted(id)));
+        assertThat(client.ended).isTrue();
+    }
+
+    @Test
+    void shouldLetLargePacketsTakeTurnsAndServeSmallOnesMeanwhile() {
+        byte[] packet = Packets.bytes("32['a' 0001" + "00".repeat(900_000) + "]");
+        Map<TestClient, ByteBuffer> unsent = new LinkedHashMap<>();
+        IntStream.range(0, 12).forEach(i -> unsent.put(node.connect(CONNECT_3), ByteBuffer.wrap(packet)));
+        TestClient small = node.connect(CONNECT_3);
+        for (int round = 0; round < 400; round++) {
+            unsent.forEach((client, rest) -> {
+                if (client.advance(100).reading && rest.hasRemaining()) {
+                    byte[] piece = new byte[Math.min(rest.remaining(), 32 << 10)];
+                    rest.get(piece);
+                    client.send(piece);
+                }
+            });
+            small.send("32['a' 0001]").expect("40[0001]");
+            assertThat(node.data.produceBudget().usedBytes()).isLessThan(TestDevices.BUDGET_BYTES / 2);
+        }
+        unsent.keySet().forEach(client -> client.expect("40[0001]"));
+    }
+
+    @Test
+    void shouldChargeHalfAPacketUntilItTimesOut() {
+        TestClient client = node.connect(CONNECT_5)
+                .send("30 808020")
+                .send(new byte[100_000])
+                .advance(59_000)
+                .expect("");
+        assertThat(node.data.produceBudget().usedBytes()).isBetween(100_000L, 150_000L);
+        client.advance(1_000).expectRefusal(0x8D);
+        assertThat(node.data.produceBudget().usedBytes()).isZero();
+    }
+
+    @Test
+    void shouldEvictTheSubscriberThatHasNotReadForLongest() {
+        List<TestClient> stalled = new ArrayList<>();
+        for (int i = 0; i < 8; i++) {
+            stalled.add(node.connect(CONNECT_3).stopReading());
+            node.session().emit(delivery(1, 1, message("a", 900_000)));
+            stalled.forEach(TestClient::run);
+        }
+        assertThat(stalled)
+                .map(client -> client.run().ended)
+                .containsExactly(true, true, true, true, false, false, false, false);
+        TestClient healthy = node.connect(CONNECT_3);
+        node.session().emit(delivery(0, 0, message("a", 1)));
+        healthy.expect("30['a' 00]");
+        stalled.forEach(client -> client.advance(60_000));
+        assertThat(node.disconnects).hasSize(8).containsOnly(DeviceObserver.Disconnect.SLOW_SUBSCRIBER);
+    }
+
+    @Test
+    void shouldHoldALargeMessageOnceForAllSubscribersAndKeepAnswersOutOfIt() {
+        MqttMessage large = message("a", 500_000);
+        List<TestClient> clients = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            TestClient client = node.connect(CONNECT_3).stopReading();
+            node.session().emit(delivery(0, 0, large), delivery(0, 0, message("b", 0)));
+            clients.add(client.run().send("C0[]"));
+        }
+        assertThat(node.data.readBudget().usedBytes()).isBetween(500_000L, 600_000L);
+        byte[] expected = Packets.bytes("30['a'" + "00".repeat(500_000) + "] D0[] 30['b']");
+        clients.forEach(client -> assertThat(client.resumeReading().take()).isEqualTo(expected));
+    }
+}
