@@ -57,7 +57,7 @@ final class AclDenied implements Callable<Integer> {
             table.row(
                     AclSyntax.who(one.getPrincipal()),
                     AclWords.of(one.getOperation()),
-                    AclWords.resource(one.getResource(), one.getName(), false),
+                    Table.printable(AclWords.resource(one.getResource(), one.getName(), false)),
                     one.getHost(),
                     one.getCount(),
                     Instant.ofEpochMilli(one.getLastMs()).truncatedTo(ChronoUnit.SECONDS));
