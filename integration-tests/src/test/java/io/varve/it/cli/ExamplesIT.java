@@ -22,7 +22,9 @@ class ExamplesIT {
     private static final Path EXAMPLES = Path.of(System.getProperty("varve.sources"), "examples");
 
     @ParameterizedTest
-    @ValueSource(strings = {"LogSearch", "EventSourcing", "ExactlyOnce", "WorkQueue", "MetricWindows", "Pipeline"})
+    @ValueSource(
+            strings = {"LogSearch", "EventSourcing", "ExactlyOnce", "WorkQueue", "MetricWindows", "Pipeline", "Sensors"
+            })
     void shouldPrintWhatIsPromised(String name, VarveServer node, @TempDir Path directory) throws IOException {
         String promised = Files.readString(EXAMPLES.resolve("README.md"))
                 .split("[$] examples/run " + name + "\n", -1)[1]
@@ -31,6 +33,7 @@ class ExamplesIT {
         byte[] printed = Varve.in(directory)
                 .with("VARVE_BOOTSTRAP", node.bootstrap())
                 .with("KAFKA_BOOTSTRAP", node.kafkaBootstrap())
+                .with("MQTT_ADDRESS", node.mqttAddress())
                 .through(EXAMPLES.resolve("run"))
                 .ok(name);
 

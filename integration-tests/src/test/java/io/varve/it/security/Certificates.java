@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.TrustManagerFactory;
 
 /** An authority, and what it has signed, in directories as people have them. Confined to one thread. */
 final class Certificates {
@@ -65,6 +67,15 @@ final class Certificates {
         Files.writeString(issued.key(), made.getPrivateKeyPEM());
         Files.copy(ca(), issued.place().resolve("ca.crt"));
         return issued;
+    }
+
+    /** Issues a certificate for a client that takes no PEM files. */
+    KeyManagerFactory keyManagers(CertificateBuilder what) throws Exception {
+        return what.buildIssuedBy(authority).toKeyManagerFactory();
+    }
+
+    TrustManagerFactory trustManagers() throws Exception {
+        return authority.toTrustManagerFactory();
     }
 
     /** As Kubernetes replaces a secret. */

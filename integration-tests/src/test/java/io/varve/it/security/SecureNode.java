@@ -38,9 +38,11 @@ final class SecureNode implements AutoCloseable {
 
     final Certificates certificates;
     final NodeFiles files;
-    final int peerPort = Ports.run(3);
+    final int peerPort = Ports.run(5);
     final int kafkaPort = peerPort + 1;
     final int kafkaPortInTheClear = peerPort + 2;
+    final int mqttPort = peerPort + 3;
+    final int mqttWebSocketPort = peerPort + 4;
     final VarveClient admin;
     final AccessMessages security;
     private NodeProcess process;
@@ -61,7 +63,9 @@ final class SecureNode implements AutoCloseable {
                 .with(
                         "listeners",
                         "public=%s,kafka:kafka=127.0.0.1:%d,clear:kafka=127.0.0.1:%d?tls=off"
-                                .formatted(open.bootstrap(), kafkaPort, kafkaPortInTheClear));
+                                        .formatted(open.bootstrap(), kafkaPort, kafkaPortInTheClear)
+                                + ",mqtt:mqtt=127.0.0.1:%d,web:mqtt-ws=127.0.0.1:%d"
+                                        .formatted(mqttPort, mqttWebSocketPort));
         NodeProcess.format(files);
         process = NodeProcess.start(files);
         admin = as("admin");
