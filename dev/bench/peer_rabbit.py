@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three nodes of RabbitMQ for the queue rows of dev/bench/peer. They and their own epmd listen on loopback only."""
+"""Nodes of RabbitMQ for dev/bench/peer and dev/bench/mqtt. They and their own epmd listen on loopback only."""
 
 import os
 import secrets
@@ -10,7 +10,6 @@ from pathlib import Path
 
 from peer_systems import Cluster, run
 
-NODES = (1, 2, 3)
 START_SECONDS = 180
 PROGRAMS = ("rabbitmq-server", "rabbitmqctl", "erl", "epmd")
 
@@ -34,17 +33,19 @@ def await_port(cluster: Cluster, index: int, port: int) -> None:
         except ConnectionRefusedError:
             time.sleep(0.2)
     output = Path(cluster.commands[index][2]).read_text(encoding="utf-8")[-4000:]
-    raise SystemExit(f"rabbit: port {port} was not opened; the process printed:\n{output}")
+    raise SystemExit(f"port {port} was not opened; the process printed:\n{output}")
 
 
 class Rabbit:
-    """Uses `port` for epmd, the next three for AMQP, and three from `port` + 11 for Erlang's distribution."""
+    """Uses `port` for epmd, the next three for clients, and three from `port` + 11 for Erlang's distribution."""
 
     name = "rabbit"
+    plugins = ""
 
-    def __init__(self, installation: str | None, directory: str, port: int) -> None:
+    def __init__(self, installation: str | None, directory: str, port: int, nodes: int = 3) -> None:
+        self.nodes = range(1, nodes + 1)
         self.port = port
-        self.servers = ",".join(f"127.0.0.1:{port + node}" for node in NODES)
+        self.servers = ",".join(f"127.0.0.1:{port + node}" for node in self.nodes)
         self.home = Path(directory, "rabbit")
         self.home.mkdir()
         cookie = self.home / ".erlang.cookie"
@@ -65,20 +66,23 @@ class Rabbit:
             f"RABBITMQ_CONF_ENV_FILE={self.home}/absent",
         ]
         self.epmd = Cluster([([*self.env, "epmd"], self.home, self.home / "epmd.log")])
-        self.cluster = Cluster([self.configure(node) for node in NODES])
+        self.cluster = Cluster([self.configure(node) for node in self.nodes])
+
+    def protocol_settings(self, port: int) -> list[str]:
+        return [f"listeners.tcp.1 = 127.0.0.1:{port}"]
 
     def configure(self, node: int) -> tuple[list[str], Path, Path]:
         """Writes a node's settings, and returns its command."""
         home = self.home / f"node-{node}"
         home.mkdir()
         settings = [
-            f"listeners.tcp.1 = 127.0.0.1:{self.port + node}",
+            *self.protocol_settings(self.port + node),
             "distribution.listener.interface = 127.0.0.1",
             "cluster_formation.peer_discovery_backend = classic_config",
-            *(f"cluster_formation.classic_config.nodes.{peer} = bench-{peer}@localhost" for peer in NODES),
+            *(f"cluster_formation.classic_config.nodes.{peer} = bench-{peer}@localhost" for peer in self.nodes),
         ]
         (home / "rabbitmq.conf").write_text("\n".join(settings) + "\n", encoding="utf-8")
-        (home / "enabled_plugins").write_text("[].\n", encoding="utf-8")
+        (home / "enabled_plugins").write_text(f"[{self.plugins}].\n", encoding="utf-8")
         variables = [
             f"RABBITMQ_NODENAME=bench-{node}@localhost",
             f"RABBITMQ_DIST_PORT={self.port + 10 + node}",
@@ -94,7 +98,7 @@ class Rabbit:
         return [*self.env, *variables, "rabbitmq-server", "-noinput"], home, home / "log"
 
     def start(self) -> None:
-        for port in (self.port, *(self.port + node for node in NODES)):
+        for port in (self.port, *(self.port + node for node in self.nodes)):
             try:
                 socket.create_server(("127.0.0.1", port)).close()
             except OSError as error:
@@ -105,12 +109,12 @@ class Rabbit:
         self.await_nodes()
 
     def await_nodes(self) -> None:
-        for index, node in enumerate(NODES):
+        for index, node in enumerate(self.nodes):
             await_port(self.cluster, index, self.port + node)
             program = Path(f"/proc/{self.cluster.processes[index].pid}/comm").read_text(encoding="utf-8").strip()
             if not program.startswith("beam"):
                 raise SystemExit(f"rabbit: rabbitmq-server runs as {program}; name the directory of the real script")
-        run([*self.env, "rabbitmqctl", "--node", "bench-1@localhost", "await_online_nodes", str(len(NODES))])
+        run([*self.env, "rabbitmqctl", "--node", "bench-1@localhost", "await_online_nodes", str(len(self.nodes))])
 
     def stop(self) -> None:
         self.cluster.stop()

@@ -41,7 +41,8 @@ final class Clients {
             return pending + waiting.size();
         });
         if (left > 0) {
-            throw new IllegalStateException(left + " of " + clients.size() + " clients did not connect: " + lastFailure);
+            throw new IllegalStateException(
+                    left + " of " + clients.size() + " clients did not connect: " + lastFailure);
         }
     }
 

@@ -53,6 +53,7 @@ final class Connection {
     private Listener listener;
     private ByteBuffer output = ByteBuffer.allocate(128);
     private byte[] partial = NOTHING;
+    private boolean hasSent;
 
     Connection(Reactor reactor, InetSocketAddress server, boolean isVersion5, Listener listener) {
         this.reactor = reactor;
@@ -121,6 +122,10 @@ final class Connection {
         begin(DISCONNECT, 0);
     }
 
+    boolean hasSent() {
+        return hasSent;
+    }
+
     /** Leaves the socket open until the server closes it, and reports nothing more. */
     void abandon() {
         listener = null;
@@ -178,7 +183,7 @@ final class Connection {
             return;
         }
         try {
-            socket.write(output.flip());
+            hasSent |= socket.write(output.flip()) > 0;
             key.interestOps(SelectionKey.OP_READ | (output.hasRemaining() ? SelectionKey.OP_WRITE : 0));
             output.compact();
         } catch (IOException e) {

@@ -19,6 +19,7 @@ import java.util.stream.LongStream;
  */
 final class Traffic {
     private static final int STALL_SECONDS = 10;
+    private static final int BACKLOG_SECONDS = 2;
 
     /**
      * @param window the most unacknowledged messages of one publisher
@@ -36,6 +37,7 @@ final class Traffic {
     private int next;
     private long unacknowledged;
     private long delivered;
+    private double bestRate;
 
     /** With a bootstrap address, the only receiver is a consumer of Varve's log. */
     Traffic(Clients clients, List<InetSocketAddress> servers, Shape shape, String bootstrap) {
@@ -70,9 +72,7 @@ final class Traffic {
         latencies = LongStream.builder();
         long start = System.nanoTime();
         for (double elapsed = 0; elapsed < seconds; elapsed = (System.nanoTime() - start) / 1e9) {
-            long limit = shape.rate() > 0
-                    ? (long) (elapsed * shape.rate())
-                    : delivered / shape.receivers() + shape.backlog();
+            long limit = shape.rate() > 0 ? (long) (elapsed * shape.rate()) : sendLimit(elapsed);
             while (next - firstOfRun < limit && !withRoom.isEmpty()) {
                 withRoom.remove().publish();
             }
@@ -93,6 +93,13 @@ final class Traffic {
             result.put("p99", nanos[(int) (nanos.length * 0.99)] / 1e6);
         }
         return result;
+    }
+
+    /** A slow server gets a smaller backlog, which still keeps it busy, so that its runs end in time. */
+    private long sendLimit(double elapsedSeconds) {
+        long completed = delivered / shape.receivers();
+        bestRate = Math.max(bestRate, completed / Math.max(1, elapsedSeconds));
+        return completed + (long) Math.min(shape.backlog(), Math.max(shape.backlog() / 16, BACKLOG_SECONDS * bestRate));
     }
 
     private void count(BitSet seen, ByteBuffer payload) {

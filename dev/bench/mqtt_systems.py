@@ -1,0 +1,246 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The servers that dev/bench/mqtt compares. Each has 50 ports, listens on loopback only, and starts without data."""
+
+import contextlib
+import os
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+import urllib.request
+from collections.abc import Callable
+from pathlib import Path
+
+from peer_rabbit import Rabbit, await_port, missing_programs
+from peer_systems import HOME, Cluster
+
+PORTS = 50
+IN_FLIGHT = 1000  # unacknowledged deliveries per subscriber, on every server
+READY_SECONDS = 60
+Command = tuple[list[str], Path, Path]
+
+
+def output(*command: object) -> str:
+    words = [str(word) for word in command]
+    result = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=READY_SECONDS)
+    if result.returncode != 0:
+        raise RuntimeError(f"{' '.join(words)} exited with {result.returncode}\n{result.stdout}{result.stderr}")
+    return result.stdout
+
+
+def http_get(port: int, path: str) -> str:
+    without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with without_proxy.open(f"http://127.0.0.1:{port}{path}", timeout=10) as response:
+        return response.read().decode()
+
+
+def await_http(port: int, path: str) -> None:
+    deadline = time.monotonic() + READY_SECONDS
+    while time.monotonic() < deadline:
+        with contextlib.suppress(OSError):
+            http_get(port, path)
+            return
+        time.sleep(0.2)
+    raise RuntimeError(f"{path} on port {port} did not succeed within {READY_SECONDS} s")
+
+
+def kill(process: subprocess.Popen) -> None:
+    """Ends a process that was started in its own session, with its children."""
+    if process.poll() is None:
+        os.killpg(process.pid, signal.SIGKILL)
+        process.wait()
+
+
+class Server:
+    """Node N, counted from 1, serves MQTT at `port` + N."""
+
+    title: str
+    program: str
+    is_java = False
+    configure: Callable[[int, Path], list[str]]  # writes a node's settings into a directory, and returns its command
+
+    def __init__(self, installation: str | None, work: Path, port: int, nodes: int) -> None:
+        self.installation, self.work, self.port = installation, work, port
+        self.nodes = range(1, nodes + 1)
+        self.ports = [port + node for node in self.nodes]
+        self.cluster = Cluster([])
+
+    def executable(self) -> str | None:
+        path = os.path.abspath(f"{self.installation}/bin") if self.installation else f"{os.environ['PATH']}:/usr/sbin"
+        return shutil.which(self.program, path=path)
+
+    def is_installed(self) -> bool:
+        return self.executable() is not None
+
+    def start(self) -> None:
+        """Does nothing if the server is running."""
+        if self.cluster.processes:
+            return
+        for port in range(self.port, self.port + PORTS):
+            try:
+                socket.create_server(("127.0.0.1", port)).close()
+            except OSError as error:
+                raise RuntimeError(f"port {port} is in use; choose others with --port") from error
+        self.launch(Path(tempfile.mkdtemp(prefix=f"{self.program}-", dir=self.work)))
+
+    def launch(self, directory: Path) -> None:
+        self.cluster = Cluster([self.command(node, directory / f"node-{node}") for node in self.nodes])
+        self.cluster.start()
+        self.await_ready()
+
+    def command(self, node: int, home: Path) -> Command:
+        home.mkdir()
+        return self.configure(node, home), home, home / "output.log"
+
+    def await_ready(self) -> None:
+        for index, port in enumerate(self.ports):
+            await_port(self.cluster, index, port)
+
+    def stop(self) -> None:
+        while self.cluster.processes:
+            kill(self.cluster.processes.pop())
+
+    def jcmd(self, index: int, *command: str) -> str:
+        return output("jcmd", self.cluster.processes[index].pid, *command)
+
+    def memory_kib(self) -> dict[str, float]:
+        """Measures a server that has one node."""
+        memory = {"rss": self.cluster.memory_mib() * 1024}
+        if self.is_java:  # The histogram begins with a full collection.
+            memory["live"] = int(self.jcmd(0, "GC.class_histogram").split()[-1]) / 1024
+        return memory
+
+
+class Varve(Server):
+    title, program, is_java = "Varve", "varve", True
+    GRPC, PEER, RAFT, HTTP = 10, 20, 30, 40  # added to a node's MQTT port
+
+    def executable(self) -> str:
+        return f"{HOME}/varve"
+
+    def bootstrap(self) -> str:
+        return ",".join(f"127.0.0.1:{port + self.GRPC}" for port in self.ports)
+
+    def configure(self, node: int, home: Path) -> list[str]:
+        port, config = self.port + node, home / "node.yaml"
+        voters = [f"{one - self.port}@127.0.0.1:{one + self.RAFT}:{one + self.PEER}" for one in self.ports]
+        config.write_text(f"""node.id: {node}
+storage.directories: ["{home}/data"]
+listeners:
+  - {{name: local, bind: "127.0.0.1:{port + self.GRPC}", advertised: "127.0.0.1:{port + self.GRPC}"}}
+  - {{name: mqtt, protocol: mqtt, bind: "127.0.0.1:{port}"}}
+peer.bind: 127.0.0.1:{port + self.PEER}
+raft.bind: 127.0.0.1:{port + self.RAFT}
+http.bind: 127.0.0.1:{port + self.HTTP}
+quorum.voters: {voters}
+mqtt.max.in.flight: {IN_FLIGHT}
+""")
+        cluster = ["--cluster-id", "AAAAAAAAAAAAAAAAAAAAAQ", "--initial-voters", "derived"]
+        output(self.executable(), "node", "format", *cluster, "--config", config)
+        return [self.executable(), "node", "run", "--config", str(config)]
+
+    def await_ready(self) -> None:
+        super().await_ready()
+        for port in self.ports:
+            await_http(port + self.HTTP, "/health/ready?caught-up=true")
+
+    def memory_kib(self) -> dict[str, float]:
+        metrics = http_get(self.ports[0] + self.HTTP, "/metrics")
+        direct = re.search(r'^jvm_buffer_memory_used_bytes\{.*id="direct".*\} (\S+)', metrics, re.MULTILINE)
+        memory = super().memory_kib()
+        return memory | {"live+direct": memory["live"] + float(direct[1]) / 1024}
+
+
+class Mosquitto(Server):
+    """Has no cluster, so it always runs one node."""
+
+    title, program = "Mosquitto", "mosquitto"
+
+    def __init__(self, installation: str | None, work: Path, port: int, nodes: int) -> None:
+        super().__init__(installation, work, port, 1)
+        # Beside clusters only its latency is measured. Its throughput is higher with Nagle's algorithm, the default.
+        self.no_delay = nodes > 1
+
+    def configure(self, node: int, home: Path) -> list[str]:
+        (home / "mosquitto.conf").write_text(f"""listener {self.port + node} 127.0.0.1
+allow_anonymous true
+connection_messages false
+max_queued_messages 1000000
+max_inflight_messages {IN_FLIGHT}
+set_tcp_nodelay {str(self.no_delay).lower()}
+""")
+        return [self.executable(), "-c", "mosquitto.conf"]
+
+
+class Nats(Server):
+    title, program = "NATS", "nats-server"
+    CLIENT, ROUTE, HTTP = 10, 20, 30  # added to a node's MQTT port
+
+    def configure(self, node: int, home: Path) -> list[str]:
+        port = self.port + node
+        routes = [f"nats://127.0.0.1:{one + self.ROUTE}" for one in self.ports if one != port]
+        cluster = f'cluster {{name: bench, listen: "127.0.0.1:{port + self.ROUTE}", routes: {routes}}}'
+        (home / "nats.conf").write_text(f"""server_name: node{node}
+listen: "127.0.0.1:{port + self.CLIENT}"
+http: "127.0.0.1:{port + self.HTTP}"
+jetstream {{store_dir: "{home}/data"}}
+mqtt {{listen: "127.0.0.1:{port}", max_ack_pending: {IN_FLIGHT}, stream_replicas: {len(self.nodes)}}}
+{cluster if routes else ""}
+""")
+        return [self.executable(), "-c", "nats.conf"]
+
+    def await_ready(self) -> None:
+        super().await_ready()
+        for port in self.ports:
+            await_http(port + self.HTTP, "/healthz")
+
+
+class RabbitNodes(Rabbit):
+    plugins = "rabbitmq_mqtt"
+
+    def protocol_settings(self, port: int) -> list[str]:
+        return [
+            "listeners.tcp = none",
+            f"mqtt.listeners.tcp.1 = 127.0.0.1:{port}",
+            "mqtt.durable_queue_type = quorum",
+            f"mqtt.prefetch = {IN_FLIGHT}",
+            "mqtt.mailbox_soft_limit = 0",  # It would otherwise drop QoS 0 messages.
+            "log.connection.level = critical",
+        ]
+
+
+class RabbitMq(Server):
+    title, program = "RabbitMQ", "rabbitmq-server"
+    epmd: Cluster | None = None
+
+    def is_installed(self) -> bool:
+        return not missing_programs(self.installation)
+
+    def launch(self, directory: Path) -> None:
+        nodes = RabbitNodes(self.installation, str(directory), self.port, len(self.nodes))
+        self.cluster, self.epmd = nodes.cluster, nodes.epmd
+        nodes.start()
+
+    def stop(self) -> None:
+        super().stop()
+        if self.epmd:
+            self.epmd.stop()
+
+
+class Artemis(Server):
+    title, program, is_java = "Artemis", "artemis", True
+
+    def configure(self, node: int, home: Path) -> list[str]:
+        options = "--silent --force --allow-anonymous --user bench --password bench --no-web --no-autotune"
+        output(self.executable(), "create", *options.split(), "--host", "127.0.0.1", home)
+        acceptor = f'<acceptor name="mqtt">tcp://127.0.0.1:{self.port + node}?protocols=MQTT</acceptor>'
+        settings = f"<security-enabled>false</security-enabled><acceptors>{acceptor}</acceptors>"
+        config = home / "etc/broker.xml"
+        config.write_text(re.sub("(?s)<acceptors>.*</acceptors>", settings, config.read_text()))
+        return [f"{home}/bin/artemis", "run"]
+
+
+SYSTEMS = {"varve": Varve, "mosquitto": Mosquitto, "nats": Nats, "rabbit": RabbitMq, "artemis": Artemis}
