@@ -22,7 +22,7 @@ class Row:
     clients: int
     share: int  # of the time limit
     warmup: int = 0  # of a JVM, in lengths of a run
-    systems: tuple[str, ...] = tuple(SYSTEMS)
+    systems: tuple[str, ...] = ("varve", "mosquitto", "nats", "rabbit")
     reads_log: bool = False  # whether Varve's receiver is a consumer of the log instead of a subscriber
 
 
@@ -30,9 +30,9 @@ CLUSTERS = ("varve", "nats", "rabbit")
 ROWS = {
     "ingest-3": Row("QoS 1 ingest, {:,} clients, three nodes", 3, "ingest", 1000, 150, 12, CLUSTERS, True),
     "funnel-3": Row("Ingest to an MQTT subscriber, three nodes", 3, "ingest", 1000, 30, 3, ("varve",)),
-    "latency": Row("{:,} clients at 10 messages/s, three nodes", 3, "latency", 100, 90, 6, (*CLUSTERS, "mosquitto")),
+    "latency": Row("{:,} clients at 10 messages/s, three nodes", 3, "latency", 100, 90, 6),
     "reconnect": Row("{:,} sessions reconnect after `kill -9`", 3, "reconnect", 15_000, 100, 0, ("varve",)),
-    "ingest-1": Row("QoS 1 ingest, {:,} clients, one node", 1, "ingest", 1000, 140, 5, reads_log=True),
+    "ingest-1": Row("QoS 1 ingest, {:,} clients, one node", 1, "ingest", 1000, 140, 5, tuple(SYSTEMS), True),
     "funnel-1": Row("Ingest to an MQTT subscriber, one node", 1, "ingest", 1000, 20, 2, ("varve",)),
     "fanout-0": Row("QoS 0 fan-out, 1 to {:,}", 1, "fanout-0", 1000, 90, 2),
     "fanout-1": Row("QoS 1 fan-out, 1 to {:,}", 1, "fanout-1", 1000, 120, 2),
@@ -122,6 +122,7 @@ class ReconnectTrial(Trial):
         if self.runs:
             cluster.restart(victim - 1)
             self.server.await_ready()
+            self.server.balance_leaders()
         self.ask(f"gather {victim}", ANSWER_SECONDS)
         kill(cluster.processes[victim])
         return self.ask(f"resume {victim}")

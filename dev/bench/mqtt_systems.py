@@ -103,15 +103,9 @@ class Server:
         while self.cluster.processes:
             kill(self.cluster.processes.pop())
 
-    def jcmd(self, index: int, *command: str) -> str:
-        return output("jcmd", self.cluster.processes[index].pid, *command)
-
     def memory_kib(self) -> dict[str, float]:
         """Measures a server that has one node."""
-        memory = {"rss": self.cluster.memory_mib() * 1024}
-        if self.is_java:  # The histogram begins with a full collection.
-            memory["live"] = int(self.jcmd(0, "GC.class_histogram").split()[-1]) / 1024
-        return memory
+        return {"rss": self.cluster.memory_mib() * 1024}
 
 
 class Varve(Server):
@@ -120,6 +114,19 @@ class Varve(Server):
 
     def executable(self) -> str:
         return f"{HOME}/varve"
+
+    def jcmd(self, index: int, *command: str) -> str:
+        return output("jcmd", self.cluster.processes[index].pid, *command)
+
+    def balance_leaders(self) -> None:
+        """The controller would wait a minute before it returns partitions to a restarted node."""
+        for attempts_left in reversed(range(5)):
+            try:
+                output(self.executable(), "partition", "elect-preferred", "--all", "--bootstrap", self.bootstrap())
+                return
+            except RuntimeError:
+                if not attempts_left:
+                    raise
 
     def bootstrap(self) -> str:
         return ",".join(f"127.0.0.1:{port + self.GRPC}" for port in self.ports)
@@ -151,7 +158,8 @@ mqtt.max.in.flight: {IN_FLIGHT}
         metrics = http_get(self.ports[0] + self.HTTP, "/metrics")
         direct = re.search(r'^jvm_buffer_memory_used_bytes\{.*id="direct".*\} (\S+)', metrics, re.MULTILINE)
         memory = super().memory_kib()
-        return memory | {"live+direct": memory["live"] + float(direct[1]) / 1024}
+        heap = int(self.jcmd(0, "GC.class_histogram").split()[-1])  # It begins with a full collection.
+        return memory | {"live": heap / 1024, "live+direct": (heap + float(direct[1])) / 1024}
 
 
 class Mosquitto(Server):
@@ -234,10 +242,12 @@ class Artemis(Server):
     title, program, is_java = "Artemis", "artemis", True
 
     def configure(self, node: int, home: Path) -> list[str]:
-        options = "--silent --force --allow-anonymous --user bench --password bench --no-web --no-autotune"
+        options = "--silent --force --allow-anonymous --user bench --password bench --no-web"
         output(self.executable(), "create", *options.split(), "--host", "127.0.0.1", home)
         acceptor = f'<acceptor name="mqtt">tcp://127.0.0.1:{self.port + node}?protocols=MQTT</acceptor>'
         settings = f"<security-enabled>false</security-enabled><acceptors>{acceptor}</acceptors>"
+        # Each CONNECT blocks a thread of this pool until another one has stored the session.
+        settings += "<thread-pool-max-size>128</thread-pool-max-size>"
         config = home / "etc/broker.xml"
         config.write_text(re.sub("(?s)<acceptors>.*</acceptors>", settings, config.read_text()))
         return [f"{home}/bin/artemis", "run"]
