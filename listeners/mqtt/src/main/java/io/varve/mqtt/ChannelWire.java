@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
 import io.netty.handler.ssl.NotSslRecordException;
@@ -50,6 +51,7 @@ final class ChannelWire extends ChannelInboundHandlerAdapter implements Wire {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
+        channel.config().setRecvByteBufAllocator(new Reads());
         core.start();
     }
 
@@ -176,5 +178,22 @@ final class ChannelWire extends ChannelInboundHandlerAdapter implements Wire {
     @Override
     public long wallMillis() {
         return System.currentTimeMillis();
+    }
+
+    /** One read per turn, of the size that the core allows. */
+    private final class Reads extends DefaultMaxMessagesRecvByteBufAllocator {
+        Reads() {
+            super(1);
+        }
+
+        @Override
+        public ExtendedHandle newHandle() {
+            return new MaxMessageHandle() {
+                @Override
+                public int guess() {
+                    return core.readBytes();
+                }
+            };
+        }
     }
 }

@@ -2,11 +2,8 @@
 package io.varve.mqtt;
 
 import io.netty.channel.ChannelOption;
-import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
-import io.netty.channel.RecvByteBufAllocator;
 import io.varve.broker.listener.ClientListener;
 import io.varve.broker.listener.ListenerPolicy;
-import io.varve.broker.mqtt.device.DeviceBuffers;
 import io.varve.broker.mqtt.device.DeviceRefusal;
 import io.varve.broker.mqtt.device.Devices;
 import io.varve.transport.EventLoops;
@@ -17,8 +14,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Serves MQTT 3.1, 3.1.1 and 5.0 on one port, over TCP or WebSocket, with or without TLS. <i>Thread-safe.</i> */
 public final class MqttListener implements ClientListener {
-    private static final int READ_BYTES = 16 << 10;
-    private static final int SCARCE_READ_BYTES = 1 << 10;
 
     /** When a client closes its socket, Netty reads all that the kernel holds, even during a pause. This bounds it. */
     private static final int SOCKET_BUFFER_BYTES = 128 << 10;
@@ -39,13 +34,10 @@ public final class MqttListener implements ClientListener {
     public static MqttListener start(
             ListenerPolicy policy, ListenerSocket socket, boolean webSocket, EventLoops loops, Devices devices)
             throws IOException {
-        RecvByteBufAllocator reads = new Reads(devices.input());
         return new MqttListener(SocketServer.start(loops, socket, channel -> {
             // A failed write must not close the socket, which may still hold publishes.
-            channel.config()
-                    .setAutoClose(false)
-                    .setRecvByteBufAllocator(reads)
-                    .setOption(ChannelOption.SO_RCVBUF, SOCKET_BUFFER_BYTES);
+            channel.config().setAutoClose(false).setOption(ChannelOption.SO_RCVBUF, SOCKET_BUFFER_BYTES);
+
             WebSocketStream stream = webSocket ? new WebSocketStream(devices.limits()) : null;
             if (stream != null) {
                 stream.addTo(channel.pipeline());
@@ -79,26 +71,6 @@ public final class MqttListener implements ClientListener {
             awaitIdle(CLOSE_NANOS);
         } finally {
             server.close();
-        }
-    }
-
-    /** One read per turn, and a small one under pressure, because a connection that has to pause keeps the rest of it. */
-    private static final class Reads extends DefaultMaxMessagesRecvByteBufAllocator {
-        private final DeviceBuffers input;
-
-        Reads(DeviceBuffers input) {
-            super(1);
-            this.input = input;
-        }
-
-        @Override
-        public ExtendedHandle newHandle() {
-            return new MaxMessageHandle() {
-                @Override
-                public int guess() {
-                    return input.isScarce() ? SCARCE_READ_BYTES : READ_BYTES;
-                }
-            };
         }
     }
 }

@@ -111,6 +111,17 @@ class DeviceBoundsTest {
     }
 
     @Test
+    void shouldReadOrdinaryPacketsWhileStalledLargeOnesHoldAllReservations() {
+        for (int i = 0; i < 8; i++) {
+            node.connect(CONNECT_3).send("30 FCFF1F").send(new byte[300_000]); // of exactly 512 KiB
+        }
+        assertThat(node.connect(CONNECT_3).send("30 FCFF1F").reading).isFalse();
+        TestClient ordinary = node.connect(CONNECT_3).send("32 8020 'a' 0001");
+        assertThat(ordinary.reading).isTrue();
+        ordinary.send(new byte[ordinary.core.readBytes()]).expect("40[0001]");
+    }
+
+    @Test
     void shouldChargeHalfAPacketUntilItTimesOut() {
         TestClient client = node.connect(CONNECT_5)
                 .send("30 808020")

@@ -80,17 +80,14 @@ class MqttListenerTest {
                 .isEqualTo(withTls ? "User:CN=sensor" : ClientPrincipal.ANONYMOUS);
         node.session()
                 .hold(true); // The listener pauses, so the end of the stream arrives before it has read the packets.
-        for (int i = 0; i < 10; i++) {
-            send(client, "30['a']".repeat(1_000));
-        }
-        send(client, "E0[]");
+        send(client, "30['a']".repeat(8_000) + "E0[]");
         client.close();
         await().atMost(TIMEOUT)
                 .until(() -> node.session().received(FromDevice.class).size() > 2_000);
         node.session().emit(Packets.delivery(0, 0, Packets.message("a", 100_000))); // This write fails.
         node.session().hold(false);
         await().atMost(TIMEOUT).until(() -> !node.disconnects.isEmpty());
-        assertThat(node.session().received(FromDevice.Publish.class).size()).isEqualTo(10_000);
+        assertThat(node.session().received(FromDevice.Publish.class).size()).isEqualTo(8_000);
         assertThat(node.disconnects).containsExactly(DeviceObserver.Disconnect.NORMAL);
     }
 

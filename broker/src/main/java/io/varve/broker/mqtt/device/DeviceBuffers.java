@@ -20,6 +20,9 @@ import java.util.Set;
 public final class DeviceBuffers {
     private static final int QUEUE_ENTRY_BYTES = 64;
 
+    /** Packets up to this size have room that larger ones cannot reserve. */
+    private static final int ORDINARY_PACKET_BYTES = 64 << 10;
+
     private final MemoryBudget.Account account;
     private final DataLimits limits;
     private final long chargedBytesMax;
@@ -99,7 +102,8 @@ public final class DeviceBuffers {
         /** Replaces the room that is reserved to finish one packet, if there is enough. Under pressure, large packets thus take turns. */
         public boolean reserve(int bytes) {
             synchronized (DeviceBuffers.this) {
-                if (closed || reservedBytes - reservation + bytes > limitBytes / 4) {
+                long room = limitBytes / 4 + (bytes <= ORDINARY_PACKET_BYTES ? limitBytes / 8 : 0);
+                if (closed || reservedBytes - reservation + bytes > room) {
                     return false;
                 }
                 reservedBytes += bytes - reservation;

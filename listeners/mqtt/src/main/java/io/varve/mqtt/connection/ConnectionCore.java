@@ -85,6 +85,11 @@ public final class ConnectionCore implements Device.Listener {
         });
     }
 
+    /** Returns how much the next read may bring. */
+    public int readBytes() {
+        return inbox.readBytes();
+    }
+
     /** Takes over the bytes of a read, which are parsed at {@link #endOfRead}. */
     public void received(ByteBuf bytes) {
         if (hasEnded() || inputEnded) {

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The bytes of one connection that have not been parsed. It holds no buffer between packets. */
 final class Inbox {
+    private static final int READ_BYTES = 16 << 10;
     private static final int SMALL_BYTES = 1024;
 
     /** Aliases of ordinary length are not counted, or an idle client would be the first to be evicted. */
@@ -19,7 +20,7 @@ final class Inbox {
     private ByteBuf bytes = Unpooled.EMPTY_BUFFER;
     private DeviceBuffers.@Nullable Share share;
     private boolean borrowed; // The buffer is the socket's, and may be a slice of a much larger one.
-    private boolean reserved;
+    private int reservedBytes;
     private boolean progressed;
     private long progressNanos;
 
@@ -33,8 +34,15 @@ final class Inbox {
         return bytes;
     }
 
+    /** Reads are small under pressure, because a connection that has to pause keeps the rest of its read. */
+    int readBytes() {
+        return buffers.isScarce()
+                ? Math.max(SMALL_BYTES, Math.min(READ_BYTES, reservedBytes - bytes.readableBytes()))
+                : READ_BYTES;
+    }
+
     void add(ByteBuf more) {
-        if (!reserved) { // A trickle must not keep a reservation alive.
+        if (reservedBytes == 0) { // A trickle must not keep a reservation alive.
             progressNanos = turns.nanos;
         }
         if (!bytes.isReadable()) {
@@ -57,8 +65,8 @@ final class Inbox {
     ByteBuf take(int packetBytes) {
         progressed = true;
         progressNanos = turns.nanos;
-        if (reserved) {
-            reserved = false;
+        if (reservedBytes > 0) {
+            reservedBytes = 0;
             share().reserve(0);
         }
         return bytes.readSlice(packetBytes);
@@ -66,11 +74,11 @@ final class Inbox {
 
     /** Whether the rest of an incomplete packet may be read now. */
     boolean mayComplete(int packetBytes) {
-        if (reserved || packetBytes <= SMALL_BYTES || !buffers.isScarce()) {
+        if (reservedBytes > 0 || packetBytes <= SMALL_BYTES || !buffers.isScarce()) {
             return true;
         }
-        reserved = share().reserve(packetBytes);
-        return reserved;
+        reservedBytes = share().reserve(packetBytes) ? packetBytes : 0;
+        return reservedBytes > 0;
     }
 
     /**
