@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import com.hivemq.client.mqtt.datatypes.MqttQos;
+import com.hivemq.client.mqtt.mqtt5.Mqtt5Client;
 import io.varve.client.Consumer;
 import io.varve.client.NewQueue;
 import io.varve.client.NewTopic;
@@ -20,11 +22,13 @@ import io.varve.testkit.MockProducer;
 import io.varve.testkit.VarveCluster;
 import io.varve.testkit.VarveServer;
 import java.io.File;
+import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.jar.JarFile;
@@ -88,6 +92,48 @@ class TestKitIT {
     @VarveCluster
     void shouldServeTransactionsAndConditionalAppends(VarveClient client) {
         new ClientTransactions(client).checkAll();
+    }
+
+    @Test
+    @VarveCluster
+    void shouldForgetDevicesWhenItIsEmptiedAndStillServeThem(VarveServer server) {
+        URI address = URI.create("mqtt://" + server.mqttAddress());
+        var device = Mqtt5Client.builder()
+                .identifier("sensor")
+                .serverHost(address.getHost())
+                .serverPort(address.getPort())
+                .buildBlocking();
+        for (int round = 0; round < 2; round++) {
+            var connected = await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(
+                            () -> device.connectWith()
+                                    .cleanStart(false)
+                                    .sessionExpiryInterval(600)
+                                    .send(),
+                            Objects::nonNull);
+            assertThat(connected.isSessionPresent()).isFalse();
+            device.publishWith()
+                    .topic("room")
+                    .qos(MqttQos.AT_LEAST_ONCE)
+                    .retain(true)
+                    .payload(new byte[1])
+                    .send();
+            device.disconnect();
+            await().atMost(PATIENCE)
+                    .until(() -> !server.client()
+                            .admin()
+                            .mqtt()
+                            .listRetained("")
+                            .join()
+                            .found()
+                            .isEmpty());
+
+            server.empty();
+
+            assertThat(server.client().admin().mqtt().listRetained("").join().all())
+                    .isEmpty();
+        }
     }
 
     @Test
