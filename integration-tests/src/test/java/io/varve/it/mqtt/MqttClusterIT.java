@@ -7,6 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.hivemq.client.mqtt.mqtt5.Mqtt5ClientBuilder;
 import com.hivemq.client.mqtt.mqtt5.message.publish.Mqtt5Publish;
+import io.varve.cli.Console;
+import io.varve.cli.VarveCommand;
+import io.varve.client.AdminMqtt;
 import io.varve.client.Codec;
 import io.varve.client.MqttRoute;
 import io.varve.client.NewTopic;
@@ -14,10 +17,15 @@ import io.varve.client.ProducerRecord;
 import io.varve.client.Serde;
 import io.varve.client.VarveClient;
 import io.varve.it.process.ClusterProcesses;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.eclipse.paho.client.mqttv3.MqttClient;
@@ -161,6 +169,32 @@ class MqttClusterIT {
     }
 
     @Test
+    void shouldAdministerSessionsAndRetainedMessagesThroughAnyNode() {
+        Device meter = connect(at(2, "meter"));
+        meter.subscribe("meters/cmd");
+        meter.publish(Device.message("meters/1", "up").retain(true));
+        meter.publish(Device.message("meters/2", "up").retain(true));
+        AdminMqtt admin = client.admin().mqtt();
+
+        for (int node : nodes.ids()) {
+            awaitOutput(node, "mqtt session list meter", 0, "meter +connected +ANONYMOUS +2 ");
+        }
+        assertThat(admin.describeSession("meter").join().subscriptions()).isEqualTo(Map.of("meters/cmd", 2));
+        assertThat(admin.describeShards().join()).hasSize(16);
+        assertThat(admin.listRoutes().join()).endsWith(new MqttRoute("#", "mqtt", MqttRoute.Direction.BOTH, false));
+        awaitOutput(1, "why mqtt", 0, "MQTT has ");
+        awaitOutput(1, "why mqtt-client/meter", 0, "is connected to node");
+        awaitOutput(3, "mqtt retained list meters/+ -o json", 0, "(?s)meters/1.*meters/2");
+
+        // A deletion is repeated until nothing is left, since a change of leader can leave its outcome unknown.
+        awaitOutput(1, "mqtt retained delete -y meters/#", 3, "no retained message matches");
+        awaitOutput(3, "mqtt session delete -y meter", 3, "there is no MQTT session");
+
+        await().atMost(Device.TIMEOUT).until(() -> !meter.isConnected());
+        awaitOutput(1, "why mqtt-client/meter", 10, "MQTT_SESSION_NOT_FOUND");
+    }
+
+    @Test
     @Order(Order.DEFAULT + 1)
     void shouldKeepTheDevicesOfOtherNodesConnectedAndTheirWillsUnpublishedWhileANodeRestarts() throws Exception {
         // Each node coordinates a third of the shards, so some of these sessions are on the node that restarts.
@@ -209,6 +243,22 @@ class MqttClusterIT {
         Mqtt5Publish retained = sleeper.receive();
         assertThat(Device.text(retained)).isEqualTo("settings/volume 7");
         assertThat(retained.isRetain()).isTrue();
+    }
+
+    /** Runs a command line in this process, until it has this exit code and its output contains the pattern. */
+    private static void awaitOutput(int node, String command, int exitCode, String pattern) {
+        await().atMost(Device.TIMEOUT).pollDelay(Duration.ZERO).untilAsserted(() -> {
+            ByteArrayOutputStream text = new ByteArrayOutputStream();
+            Console console = new Console(
+                    InputStream.nullInputStream(),
+                    text,
+                    new PrintStream(text, true, UTF_8),
+                    "",
+                    Map.of("VARVE_BOOTSTRAP", nodes.files(node).bootstrap()));
+            int actual = VarveCommand.run(console, command.split(" "));
+            assertThat(text.toString(UTF_8)).as(command).containsPattern(pattern);
+            assertThat(actual).as("%s: %s", command, text.toString(UTF_8)).isEqualTo(exitCode);
+        });
     }
 
     private static Mqtt5ClientBuilder at(int node, String clientId) {
