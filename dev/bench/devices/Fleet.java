@@ -33,6 +33,7 @@ final class Fleet {
     boolean hasStarted;
     boolean isActive;
     long acknowledged;
+    private boolean isPaused;
     private int bystanders;
 
     Fleet(Reactor reactor, List<InetSocketAddress> servers, int size, boolean isRolling, boolean isSabotaged) {
@@ -58,9 +59,18 @@ final class Fleet {
         tick();
     }
 
+    void pause() {
+        isPaused = true;
+        ledger.count("pauses for replicas to catch up", 1);
+    }
+
+    void resume() {
+        isPaused = false;
+    }
+
     private void tick() {
         if (isActive) {
-            for (int i = 0; i < publishesPerTick(); i++) {
+            for (int i = 0; !isPaused && i < publishesPerTick(); i++) {
                 devices.get(random.nextInt(devices.size())).publish();
             }
             reactor.after(TICK_MILLIS, this::tick);

@@ -20,6 +20,7 @@ import java.util.function.Supplier;
 final class MqttAuditor {
     private static final int TIMEOUT_SECONDS = 120;
     private static final int DRAIN_SECONDS = 60;
+    private static final int CATCH_UP_SECONDS = 2;
     private static final int QUIET_MILLIS = 3_000;
 
     private final Reactor reactor = new Reactor();
@@ -64,7 +65,7 @@ final class MqttAuditor {
                 require("some devices did not subscribe", () -> ask(fleet::online) == fleet.devices.size());
                 tell(fleet::start);
             }
-            case "in-sync" -> require("the nodes were not in sync", this::isInSync);
+            case "in-sync" -> awaitInSync();
             case "progress" -> awaitProgress();
             case "stopping" -> {
                 int node = Integer.parseInt(command[1]);
@@ -98,9 +99,22 @@ final class MqttAuditor {
         return names.stream().flatMap(name -> client.admin().describeTopic(name).join().partitions().stream()).toList();
     }
 
+    /** On saturated cores, a restarted follower may stay behind the high watermark until the traffic pauses. */
+    private void awaitInSync() throws InterruptedException {
+        require("the nodes did not start", () -> unfencedNodes() == 3);
+        if (!await(CATCH_UP_SECONDS, this::isInSync)) {
+            tell(fleet::pause);
+            require("some replicas did not rejoin the ISR", this::isInSync);
+            tell(fleet::resume);
+        }
+    }
+
+    private long unfencedNodes() {
+        return client.admin().describeCluster().join().nodes().stream().filter(node -> !node.fenced()).count();
+    }
+
     private boolean isInSync() {
-        return client.admin().describeCluster().join().nodes().stream().filter(node -> !node.fenced()).count() == 3
-                && partitions().stream().allMatch(one -> one.replicaSets().isr().size() == 3);
+        return partitions().stream().allMatch(one -> one.replicaSets().isr().size() == 3);
     }
 
     private String check() throws InterruptedException {

@@ -10,5 +10,6 @@ compile_devices() { # compiles this directory if it has changed, and sets the ar
     touch "$classes/complete"
   fi
   # The clients mostly make system calls, so the C2 compiler would take more CPU time from the servers than it saves.
-  java=(java -Xmx768m -Xmn32m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true -cp "$classes:$jar")
+  java=(java -Xmx768m -Xmn32m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true
+    -Dslf4j.internal.verbosity=ERROR -cp "$classes:$jar")
 }
