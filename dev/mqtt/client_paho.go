@@ -21,6 +21,10 @@ func await(token mqtt.Token) {
 func main() {
 	url, topic := os.Args[1], os.Args[3]
 	options := mqtt.NewClientOptions().AddBroker(url)
+	if os.Getenv("MQTT_USER") != "" {
+		// By default, it repeats a refused CONNECT in MQTT 3.1, and reports only the second refusal.
+		options.SetProtocolVersion(4)
+	}
 	client := mqtt.NewClient(options.SetUsername(os.Getenv("MQTT_USER")).SetPassword(os.Getenv("MQTT_PASSWORD")))
 	await(client.Connect())
 	received := make(chan mqtt.Message, 3)
