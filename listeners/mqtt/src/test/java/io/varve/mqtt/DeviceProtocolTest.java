@@ -205,6 +205,25 @@ class DeviceProtocolTest {
     }
 
     @Test
+    void shouldLetABridgeReportItsState() {
+        node.connect("10['MQTT' 84 2E 0000 'c' '$SYS/broker/connection/c/state' '0']")
+                .send("33['$SYS/broker/connection/c/state' 0001 31]")
+                .expect("40[0001]");
+    }
+
+    @Test
+    void shouldPassOnTheLastPacketsOfAConnectionBeforeItsSuccessor() {
+        TestClient old = node.connect(CONNECT_3);
+        TestClient next = node.open();
+        next.core.received(node.data.buffer(Packets.bytes(CONNECT_3)));
+        next.core.endOfRead();
+        next.expect("");
+        old.send("30['a'] E0[]").advance(0);
+        assertThat(node.session().received(FromDevice.class)).hasSize(2);
+        next.expect("20[0000]");
+    }
+
+    @Test
     void shouldReportATakeover() {
         TestClient client = node.connect(CONNECT_5);
         node.session().emit(new ToDevice.Closed(0x8E, "taken"));

@@ -53,6 +53,14 @@ final class TestClient implements Wire {
     TestClient send(byte[] bytes) {
         core.received(node.data.buffer(bytes));
         core.endOfRead();
+        return runLogin();
+    }
+
+    /** A CONNECT waits for the previous connection with its client id. */
+    private TestClient runLogin() {
+        if (run().writes == 0) {
+            node.runConnected();
+        }
         return run();
     }
 
@@ -68,7 +76,7 @@ final class TestClient implements Wire {
         if (output.size() == 0) {
             await().pollInSameThread()
                     .pollInterval(Duration.ofMillis(2))
-                    .until(() -> run().output.size() > 0);
+                    .until(() -> runLogin().output.size() > 0);
         }
         return this;
     }

@@ -62,6 +62,12 @@ final class TestDevices implements DeviceObserver, AutoCloseable {
         return sessions.opened.getLast();
     }
 
+    void runConnected() {
+        clients.stream()
+                .filter(client -> client.writes > 0)
+                .forEach(client -> client.advance(client.reading ? 0 : 1_000));
+    }
+
     void closeClients() {
         sessions.opened.forEach(session -> session.hold(false));
         for (TestClient client : clients) {

@@ -18,6 +18,7 @@ import io.varve.pubsub.route.Route;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,9 @@ public final class Device {
         void onRoom();
 
         void onRevoked(String why);
+
+        /** Completes when the packets that have reached the socket have been passed on, or after a short timeout. */
+        CompletableFuture<Void> catchUp();
     }
 
     private final Devices devices;
@@ -100,6 +104,7 @@ public final class Device {
                             + " MQTT connections: use another node, or raise mqtt.max.connections");
         }
         listener = connection;
+        devices.byClientId.put(clientId(), connection);
         session = devices.sessions.open(
                 connect.setPrincipal(caller.principal())
                         .setAddress(caller.who().host())
@@ -256,6 +261,7 @@ public final class Device {
         waitsForRoom = false;
         flush();
         unwatch.run();
+        devices.byClientId.remove(clientId(), listener);
         devices.connections.release();
     }
 

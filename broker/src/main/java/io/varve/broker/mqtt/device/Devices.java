@@ -16,7 +16,9 @@ import java.net.InetAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -31,6 +33,7 @@ public final class Devices {
     final Supplier<MetadataImage> image;
     final MemoryBudget produceBudget;
     final Semaphore connections;
+    final Map<String, Device.Listener> byClientId = new ConcurrentHashMap<>();
     final SystemTopics systemTopics;
     private final DeviceLimits limits;
     private final Authentication authentication;
@@ -108,7 +111,14 @@ public final class Devices {
         return CompletableFuture.completedFuture(login)
                 .thenCompose(this::authenticate)
                 .thenCompose(caller -> sessions.ready()
+                        .thenCompose(ready -> afterPredecessor(clientId))
                         .thenApply(ready -> new Device(this, caller.during("MQTT", clientId, Duration.ZERO))));
+    }
+
+    /** A client that reconnects at once must not overtake its last publishes and its DISCONNECT, which another event loop reads. */
+    private CompletableFuture<Void> afterPredecessor(String clientId) {
+        Device.Listener predecessor = byClientId.get(clientId);
+        return predecessor == null ? CompletableFuture.completedFuture(null) : predecessor.catchUp();
     }
 
     private CompletableFuture<Caller> authenticate(Login login) {

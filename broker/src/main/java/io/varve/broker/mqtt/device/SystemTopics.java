@@ -26,6 +26,9 @@ final class SystemTopics {
     private static final int UNANSWERED_BYTES_MAX = 8 << 20;
     private static final int TEXT_CHARS_MAX = 1024;
 
+    /** Where a Mosquitto bridge reports its state by default, also in its will. These are ordinary topics. */
+    private static final String BRIDGE_STATE = "$SYS/broker/connection/+/state";
+
     private final DeviceSessions sessions;
     private final DeviceObserver observer;
     private final long startNanos = System.nanoTime();
@@ -39,7 +42,9 @@ final class SystemTopics {
     }
 
     static boolean isReadOnly(String topic) {
-        return topic.equals("$SYS") || topic.startsWith("$SYS/") || MqttFilters.isShared(topic);
+        return topic.equals("$SYS")
+                || (topic.startsWith("$SYS/") && !MqttFilters.matches(BRIDGE_STATE, topic))
+                || MqttFilters.isShared(topic);
     }
 
     List<MqttMessage> broker() {

@@ -20,6 +20,7 @@ import io.varve.pubsub.device.ReasonCodes;
 import io.varve.pubsub.device.ToDevice;
 import io.varve.transport.SocketServer;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,6 +144,26 @@ public final class ConnectionCore implements Device.Listener {
     @Override
     public void onRevoked(String why) {
         wire.execute(() -> abort(new DeviceRefusal(ReasonCodes.NOT_AUTHORIZED, why)));
+    }
+
+    @Override
+    public CompletableFuture<Void> catchUp() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        wire.execute(() -> awaitSilence(done, wire.nanos() + Turns.SECOND));
+        return done;
+    }
+
+    /** The event loop polls its sockets before it runs a new timer, even one without delay. */
+    private void awaitSilence(CompletableFuture<Void> done, long deadlineNanos) {
+        long activeNanos = sinceNanos;
+        Runnable check = () -> {
+            if (hasEnded() || (!paused && sinceNanos == activeNanos) || wire.nanos() >= deadlineNanos) {
+                done.complete(null);
+            } else {
+                awaitSilence(done, deadlineNanos);
+            }
+        };
+        var unused = wire.schedule(check, paused ? RETRY_NANOS / 10 : 0);
     }
 
     private void evict(Disconnect kind, String what) {
