@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.varve.it.load.Sensor;
 import io.varve.it.load.Shop;
 import io.varve.it.process.Commands;
 import io.varve.it.process.Daemon;
@@ -58,6 +59,7 @@ class MonitoringIT {
                 .forEach(name -> queries.add(name.group()));
 
         try (Shop shop = new Shop(nodes.client());
+                Sensor sensor = new Sensor(nodes);
                 Daemon prometheus = prometheus(nodes, directory)) {
             for (String query : queries) {
                 await(query)

@@ -94,7 +94,7 @@ export async function mqttPage(query, { nodes = [] }) {
           "a new local cluster has one at port 1883. Publish a message:",
         PUBLISH,
       ),
-      why({ ...explained, summary: "" }),
+      why({ ...explained, summary: "", notices: [] }),
       routesSection(routes, query),
     ];
   const total = (some, number) => count(sum(some.map((shard) => (shard.error ? -1 : shard[number]))));

@@ -10,7 +10,9 @@ import io.varve.client.ProducerRecord;
 import io.varve.client.Serde;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
+import io.varve.it.load.Sensor;
 import io.varve.it.load.Shop;
+import io.varve.it.mqtt.Device;
 import io.varve.testkit.VarveCluster;
 import io.varve.testkit.VarveServer;
 import java.io.IOException;
@@ -23,12 +25,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
 @VarveCluster(brokers = 3)
 @Timeout(600)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleIT {
     private static final String MARKUP = "<img src=x onerror=alert(1)><b>Grüße 日本</b>";
 
@@ -168,6 +174,51 @@ class ConsoleIT {
             browser.looksRight("queue");
             browser.open(nodes.http(1) + "#queue?queue=typo").sees("there is no queue typo");
         }
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE) // A later test would have to wait for new nodes.
+    void shouldShowMqttTrafficSessionsAndRetainedMessages(VarveServer nodes) throws IOException {
+        try (Browser browser = new Browser()) {
+            browser.open(nodes.http(2) + "#mqtt").sees("No MQTT client has connected yet", "mosquitto_pub");
+
+            try (Sensor sensor = new Sensor(nodes)) {
+                try (Device lamp = Sensor.connect(nodes, MARKUP)) {
+                    lamp.publish(Device.message("state/" + MARKUP, "on").retain(true));
+                    lamp.subscribe("commands/" + MARKUP);
+                }
+                browser.sees("Connected 1 Sessions 2 Subscriptions 2", "Retained 1", "# mqtt both", "open 1");
+                browser.until("/p99 [\\d.]+ m?s/.test(document.querySelectorAll('figure')[1].innerText)");
+                browser.looksRight("mqtt");
+
+                browser.tabTo("id").type("thermo\n").sees("MQTT_SESSION_NOT_FOUND");
+                assertThat(browser.press("List the client ids that begin with this text")
+                                .sees("thermometer ● connected"))
+                        .doesNotContain(MARKUP);
+            }
+            try (var producer =
+                    nodes.client().producer(Serde.string(), Serde.string()).build()) {
+                producer.sendSync(ProducerRecord.of("mqtt", "commands/" + MARKUP, "off"));
+            }
+            browser.press("Sessions").sees(MARKUP + " ▲ offline 1 0 1");
+            looksRightWithoutMarkup(browser, "mqtt-sessions");
+            browser.press(MARKUP).sees("MQTT_CLIENT_OFFLINE", "commands/" + MARKUP + " 2", "Undelivered from mqtt:");
+            looksRightWithoutMarkup(browser, "mqtt-session");
+            browser.press("Retained messages").sees("state/" + MARKUP + " 2 B 2 " + MARKUP);
+            looksRightWithoutMarkup(browser, "mqtt-retained");
+            browser.tabTo("filter").type("state\n").sees("No retained message matches");
+
+            try (Device first = Sensor.connect(nodes, "twin");
+                    Device second = Sensor.connect(nodes, "twin")) {
+                browser.open(nodes.http(2) + "#session?id=twin").sees("MQTT_SESSION_TAKEN_OVER");
+            }
+        }
+    }
+
+    private static void looksRightWithoutMarkup(Browser browser, String name) throws IOException {
+        assertThat(browser.script("return document.querySelectorAll('main img, main b').length"))
+                .isEqualTo("0");
+        browser.looksRight(name);
     }
 
     private static List<Integer> numbers(String page) {

@@ -35,6 +35,7 @@ class SecureConsoleIT {
             browser.type("ann\twrong\n").sees("wrong name or password");
             browser.type("\t" + SecureNode.PASSWORD + "\n").sees("User:ann", "not authorized to describe the cluster");
             assertThat(browser.press("Topics").sees("prices")).doesNotContain("salaries");
+            browser.press("MQTT").sees("User:ann may not describe the cluster", "varve acl allow ann describe cluster");
             browser.open(console + "/#records?topic=ann").sees("inside ann");
             assertThat(browser.open(console + "/#records?topic=prices").sees("✖", "may not read"))
                     .doesNotContain("inside");
