@@ -68,6 +68,10 @@ final class WebSocketStream extends SimpleChannelInboundHandler<Object> {
     }
 
     void addTo(ChannelPipeline pipeline) {
+        SslHandler tls = pipeline.get(SslHandler.class);
+        if (tls != null) { // Chromium cancels a WebSocket handshake that asks for a client certificate.
+            tls.engine().setWantClientAuth(false);
+        }
         pipeline.addLast(new HttpResponseEncoder(), new Requests(), this);
     }
 

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.mqtt.device.DeviceLimits;
 import io.varve.broker.mqtt.device.DeviceObserver;
+import io.varve.broker.mqtt.device.DeviceRefusal;
 import io.varve.proto.Release;
 import io.varve.proto.internal.v1.AttachConnection;
 import io.varve.proto.v1.MqttMessage;
@@ -221,6 +222,26 @@ class DeviceProtocolTest {
         old.send("30['a'] E0[]").advance(0);
         assertThat(node.session().received(FromDevice.class)).hasSize(2);
         next.expect("20[0000]");
+    }
+
+    @Test
+    void shouldCloseAfterDisconnectOnlyWhenTheSessionHasConfirmedIt() {
+        TestClient client = node.connect(CONNECT_3);
+        node.session().hold(true);
+        assertThat(client.send("E0[]").advance(9_000).ended).isFalse();
+        node.session().hold(false);
+        client.expectSilentEnd();
+    }
+
+    @Test
+    void shouldSendNoRefusingConnackWhileTheOutcomeOfTheAttachIsUnknown() {
+        node.sessions.accepting = false;
+        TestClient client = node.open().send(CONNECT_5);
+        client.core.abort(new DeviceRefusal(DeviceRefusal.SHUTTING_DOWN, "stopping"));
+        client.expectSilentEnd();
+        TestClient refused = node.open().send(CONNECT_5);
+        node.session().emit(new ToDevice.Closed(0x87, "another user's session"));
+        refused.expectRefusal(0x87);
     }
 
     @Test

@@ -77,7 +77,7 @@ class MqttListenerTest {
         listen(withTls, withWebSocket);
         Socket client = connect();
         assertThat(node.session().connect.getPrincipal())
-                .isEqualTo(withTls ? "User:CN=sensor" : ClientPrincipal.ANONYMOUS);
+                .isEqualTo(withTls && !withWebSocket ? "User:CN=sensor" : ClientPrincipal.ANONYMOUS);
         node.session()
                 .hold(true); // The listener pauses, so the end of the stream arrives before it has read the packets.
         send(client, "30['a']".repeat(8_000) + "E0[]");
@@ -164,7 +164,7 @@ class MqttListenerTest {
     private void listen(boolean withTls, boolean withWebSocket) throws Exception {
         webSocket = withWebSocket;
         listener = MqttListener.start(
-                new ListenerPolicy("mqtt", withTls, withTls),
+                new ListenerPolicy("mqtt", withTls, withTls && !withWebSocket),
                 new ListenerSocket(
                         new InetSocketAddress(HOST, 0), withTls ? certificates() : null, ConnectionLimit.none()),
                 webSocket,

@@ -22,6 +22,7 @@ import java.util.function.Consumer;
 final class TestSessions implements DeviceSessions {
     final Deque<Session> opened = new ConcurrentLinkedDeque<>();
     volatile CompletableFuture<Void> ready = CompletableFuture.completedFuture(null);
+    volatile boolean accepting = true;
     volatile Routes routes = route("#");
 
     static Routes route(String filter) {
@@ -42,7 +43,9 @@ final class TestSessions implements DeviceSessions {
     public DeviceConnection open(AttachConnection connect, Consumer<List<ToDevice>> device) {
         Session session = new Session(connect, device);
         opened.add(session);
-        session.emit(new ToDevice.Accepted(!connect.getCleanStart()));
+        if (accepting) {
+            session.emit(new ToDevice.Accepted(!connect.getCleanStart()));
+        }
         return session;
     }
 

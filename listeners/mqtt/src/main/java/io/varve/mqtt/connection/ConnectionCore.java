@@ -198,12 +198,11 @@ public final class ConnectionCore implements Device.Listener {
         if (device != null) {
             device.flush();
         }
-        if (state == State.LEAVING || state == State.REFUSED) {
+        // A client may wait for the close before it reconnects, so that must follow the session's confirmation.
+        if ((state == State.LEAVING && !isAttached()) || state == State.REFUSED) {
             boolean clientDone = state == State.LEAVING || inputEnded || ending == Disconnect.SHUTDOWN;
             boolean blocked = conversation != null && conversation.outbox.isBlocked();
-            if (blocked
-                    || (clientDone && (device == null || !device.isOpen()))
-                    || turns.reached(sinceNanos + LINGER_NANOS)) {
+            if (blocked || (clientDone && !isAttached()) || turns.reached(sinceNanos + LINGER_NANOS)) {
                 close();
             }
         }
@@ -399,7 +398,8 @@ public final class ConnectionCore implements Device.Listener {
         ByteBuf out = conversation == null ? wire.allocator().buffer() : conversation.outbox.buffer();
         if (refusal.reason() != 0 && state == State.CONNECTED) {
             terms.writer.disconnect(out, refusal.reason(), refusal.why());
-        } else if (refusal.reason() != 0) {
+        } else if (refusal.reason() != 0 && !isAttached()) {
+            // After an attach the will may be published, which a refusing CONNACK would rule out.
             terms.writer.refuse(out, refusal.reason(), refusal.why());
         }
         if (conversation != null) {
@@ -440,6 +440,10 @@ public final class ConnectionCore implements Device.Listener {
     private void enter(State next) {
         state = next;
         sinceNanos = turns.nanos;
+    }
+
+    private boolean isAttached() {
+        return device != null && device.isOpen();
     }
 
     private boolean hasEnded() {
