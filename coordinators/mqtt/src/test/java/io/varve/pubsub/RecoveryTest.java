@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.varve.proto.coordinator.v1.MqttRecord;
+import io.varve.proto.coordinator.v1.MqttRecordKey;
 import io.varve.proto.internal.v1.DevicePacket;
 import io.varve.proto.internal.v1.LinkMessage;
 import io.varve.proto.internal.v1.ShareRequest;
@@ -134,6 +135,41 @@ class RecoveryTest {
         cluster.run(10_000);
 
         assertThat(cluster.sum(MqttStatus::filters)).isZero();
+    }
+
+    @Test
+    void shouldNotDelayAWillBecauseThePreviousCoordinatorsClockWasAhead() {
+        cluster.advanceClock(2, 3_600_000);
+        device.withWill("will", 5).connectTo(1).close(false);
+        cluster.run(1000);
+        cluster.moveLeaders(2);
+        cluster.run(10_000);
+
+        assertThat(cluster.loggedPayloads()).containsExactly("will");
+    }
+
+    @Test
+    void shouldLeaveNoRecordOfAGroupWhoseCreationWasInterrupted() throws InvalidProtocolBufferException {
+        String group = TestCluster.keyOf("$share/g/jobs", 0, TestCluster.NODES);
+        cluster.loses = sent -> sent.getRequest().hasRead();
+        device.connectTo(1)
+                .send(new FromDevice.Subscribe(
+                        1, List.of(TestDevice.options(group, 1).build())));
+        cluster.run(200);
+        cluster.loses = sent ->
+                sent.getRequest().hasRead() || sent.getRequest().getShare().getKind() == ShareRequest.Kind.KIND_VERIFY;
+        device.connectTo(1);
+        cluster.run(2000);
+        cluster.moveLeaders(0);
+        cluster.run(2000);
+
+        List<Boolean> tombstones = new ArrayList<>();
+        for (LogRecord record : cluster.shards.get(0).records()) {
+            if (MqttRecordKey.parseFrom(record.key()).getSubscriptions().equals(group)) {
+                tombstones.add(record.value() == null);
+            }
+        }
+        assertThat(tombstones).containsExactly(false, true);
     }
 
     @Test

@@ -61,6 +61,19 @@ class SubscriptionOptionsTest {
     }
 
     @Test
+    void shouldKeepTheIdentifierWhenItSendsARetainedMessageAgain() {
+        publish(message("a", "value", 1).setRetain(true));
+        subscriber.acknowledges = false;
+        subscriber.subscribe(options("a", 1).setIdentifier(7));
+        cluster.runUntil(() -> subscriber.received.size() == 1);
+        subscriber.connectTo(2);
+        cluster.runUntil(() -> subscriber.received.size() == 2);
+
+        assertThat(subscriber.received)
+                .allMatch(one -> one.retain() && one.subscriptionIds().equals(List.of(7)));
+    }
+
+    @Test
     void shouldReplaceTheOptionsOfARepeatedSubscription() {
         subscriber.subscribe("a", 2).subscribe("a", 0);
         publish(message("a", "value", 2));

@@ -114,6 +114,10 @@ final class TestCluster {
                 (doing, cause) -> onFailure.accept(doing, cause));
     }
 
+    void advanceClock(int node, long millis) {
+        loops[node].advance(millis);
+    }
+
     long wallMillis() {
         return loops[0].nowMillis();
     }

@@ -10,6 +10,7 @@ import io.varve.proto.internal.v1.CloseConnection;
 import io.varve.pubsub.device.ReasonCodes;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,8 @@ final class Connections {
     private final TreeSet<Session> byDeadline =
             new TreeSet<>(Comparator.<Session>comparingLong(session -> session.deadlineMillis)
                     .thenComparing(session -> session.clientId));
+
+    private long tickedWallMillis = Long.MAX_VALUE;
 
     Connections(Shard shard) {
         this.shard = shard;
@@ -234,7 +237,23 @@ final class Connections {
         }
     }
 
+    /** Limits the delay of wills and expiry if the wall clock has stepped back, or is behind that of the previous coordinator. */
+    private void correctFutureDisconnects() {
+        long now = shard.cores.wallMillis();
+        if (now < tickedWallMillis) {
+            for (Session session : List.copyOf(byDeadline)) {
+                StoredConnection stored = requireNonNull(session.connection);
+                if (stored.getDisconnectedAtMs() > now) {
+                    update(session, stored.toBuilder().setDisconnectedAtMs(now).build());
+                    shard.writer.changed(session);
+                }
+            }
+        }
+        tickedWallMillis = now;
+    }
+
     void tick() {
+        correctFutureDisconnects();
         while (!detached.isEmpty()) {
             Map.Entry<Session, Long> oldest = detached.entrySet().iterator().next();
             if (oldest.getValue() > shard.cores.steadyMillis()) {

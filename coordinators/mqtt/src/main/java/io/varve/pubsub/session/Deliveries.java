@@ -145,7 +145,11 @@ final class Deliveries {
                 shard.backlogs.fetch(to.session, delivery.ref);
                 return false;
             }
-            match = new DeliverableMessage(message, to.session.matching(delivery.ref, message));
+            match = new DeliverableMessage(
+                    message,
+                    delivery.retained
+                            ? to.session.matchingRetained(message, delivery.qos)
+                            : to.session.matching(delivery.ref, message));
             to.sentBytes += match.bytes();
         }
         to.sent.put(id, match.bytes());
@@ -232,14 +236,15 @@ final class Deliveries {
                 return;
             }
             DeliverableMessage match = new DeliverableMessage(message, session.matching(ref, message));
-            if (!match.subscriptions().isEmpty()) {
-                if (!canSend(to, match.qos())) {
-                    return;
-                }
+            boolean isWanted = !match.subscriptions().isEmpty();
+            if (isWanted && !canSend(to, match.qos())) {
+                return;
+            }
+            shard.backlogs.take(session); // A delivery can drop the pending matches of a route that was removed.
+            shard.writer.changed(session);
+            if (isWanted) {
                 deliver(to, ref, match, false, null);
             }
-            shard.backlogs.take(session);
-            shard.writer.changed(session);
         }
         shard.backlogs.scan(session);
     }

@@ -134,6 +134,15 @@ final class Session {
         return found;
     }
 
+    /** Returns the subscriptions that get a retained message with this QoS. Such a message precedes their start. */
+    List<MqttSubscription> matchingRetained(MqttMessage message, int qos) {
+        return subscriptions.values().stream()
+                .filter(one -> matchesItself(one) && MqttFilters.matches(one.filter(), message.getTopic()))
+                .map(Subscription::options)
+                .filter(options -> Math.min(options.getQos(), message.getQos()) == qos)
+                .toList();
+    }
+
     static int qosOf(MqttMessage message, List<MqttSubscription> matching) {
         int qos = 0;
         for (MqttSubscription subscription : matching) {

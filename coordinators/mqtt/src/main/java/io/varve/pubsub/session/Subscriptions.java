@@ -87,6 +87,7 @@ final class Subscriptions {
     }
 
     void removeAll(Session session) {
+        session.subscriptionsChanged = true; // An interrupted SUBSCRIBE may have left a record without subscriptions.
         abort(session);
         List.copyOf(session.subscriptions.keySet()).forEach(filter -> remove(session, filter));
     }
