@@ -4,6 +4,7 @@ package io.varve.simulation.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.simulation.engine.FaultClass;
+import io.varve.simulation.engine.FaultPlan;
 import io.varve.simulation.engine.FaultPlanner;
 import io.varve.simulation.engine.Shape;
 import java.io.ByteArrayOutputStream;
@@ -96,6 +97,24 @@ class RunnerTest {
                 "3");
         assertThat(status).isEqualTo(1);
         assertThat(out.toString(StandardCharsets.UTF_8)).contains("FAILED: seed 1", "EXCEPTION", "broken");
+    }
+
+    @Test
+    void shouldListEveryFailedSeedWhenItKeepsGoing() {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        SeedRun failsEvenSeeds = (plan, options) -> {
+            SeedResult result = toy.run(plan, new SeedRun.Options(1, null));
+            return plan.seed() % 2 == 0 ? result.failed("I46", "a message is lost") : result;
+        };
+        assertThat(sim(failsEvenSeeds, out, "--seeds", "5", "--keep-going")).isEqualTo(1);
+        assertThat(out.toString(StandardCharsets.UTF_8))
+                .contains("seed 2 failed: a message is lost", "5 seeds in", "failed seeds: [2, 4]");
+    }
+
+    @Test
+    void shouldReadASavedScheduleWithMqtt() {
+        FaultPlan plan = FaultPlanner.plan(1, Shape.MQTT);
+        assertThat(FaultPlan.parse(plan.toText())).isEqualTo(plan);
     }
 
     @Test

@@ -3,6 +3,8 @@ package io.varve.simulation.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.simulation.engine.Fault;
+import io.varve.simulation.engine.FaultClass;
 import io.varve.simulation.engine.FaultPlan;
 import io.varve.simulation.engine.FaultPlanner;
 import io.varve.simulation.engine.Shape;
@@ -11,6 +13,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,6 +24,7 @@ import org.junit.jupiter.api.Test;
  */
 class SimulationTest {
     private static final long QUICK_SEEDS = 8;
+    private static final long QUICK_MQTT_SEEDS = 4;
     private static final int SEEDS_AT_A_TIME = 20;
     private static final int THREADS = 2;
 
@@ -28,18 +32,42 @@ class SimulationTest {
 
     @Test
     void shouldKeepEveryInvariantWithTheFirstSeeds() throws InterruptedException {
-        runSeeds(1, QUICK_SEEDS);
+        runSeeds(Shape::usual, 1, QUICK_SEEDS);
+    }
+
+    @Test
+    void shouldKeepTheInvariantsOfMqttWithTheFirstSeeds() throws InterruptedException {
+        runSeeds(seed -> Shape.MQTT, 1, QUICK_MQTT_SEEDS);
+    }
+
+    @Test
+    void shouldKeepTheDevicesOfOtherNodesConnectedThroughARollingRestart() {
+        check(new FaultPlan(
+                1,
+                Shape.MQTT,
+                List.of(new Fault(
+                        TimeUnit.SECONDS.toNanos(3),
+                        FaultClass.ROLLING_RESTART,
+                        List.of(1, 2, 3, 4),
+                        TimeUnit.SECONDS.toNanos(1),
+                        0))));
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldKeepTheInvariantsOfMqttWithFurtherSeeds() throws InterruptedException {
+        runSeeds(seed -> Shape.MQTT, QUICK_MQTT_SEEDS + 1, SEEDS_AT_A_TIME);
     }
 
     @Test
     @Tag("slow")
     void shouldKeepEveryInvariantWhateverGoesWrong() throws InterruptedException {
-        runSeeds(QUICK_SEEDS + 1, Long.getLong("varve.simulation.seeds", 120) - QUICK_SEEDS);
+        runSeeds(Shape::usual, QUICK_SEEDS + 1, Long.getLong("varve.simulation.seeds", 120) - QUICK_SEEDS);
     }
 
-    private void runSeeds(long first, long seeds) throws InterruptedException {
+    private void runSeeds(LongFunction<Shape> shapes, long first, long seeds) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.getLong("varve.simulation.seconds", 60));
-        Campaign campaign = new Campaign(world, Shape::usual);
+        Campaign campaign = new Campaign(world, shapes);
         Campaign.Failed failed = null;
         for (long done = 0; done < seeds && failed == null && System.nanoTime() < deadline; done += SEEDS_AT_A_TIME) {
             failed = campaign.run(first + done, Math.min(SEEDS_AT_A_TIME, seeds - done), THREADS, tally -> {});
@@ -54,8 +82,11 @@ class SimulationTest {
     @Tag("slow")
     void shouldKeepWhatOnceFailedWithSomeSeed() throws IOException {
         for (String line : lines("seeds.txt")) {
-            Shape shape =
-                    Shape.USUAL.withTransactions(line.contains(" transactions")).withQueues(line.endsWith(" queues"));
+            Shape shape = line.endsWith(" mqtt")
+                    ? Shape.MQTT
+                    : Shape.USUAL
+                            .withTransactions(line.contains(" transactions"))
+                            .withQueues(line.endsWith(" queues"));
             check(FaultPlanner.plan(Long.parseLong(line.split(" ", 2)[0]), shape));
         }
     }
