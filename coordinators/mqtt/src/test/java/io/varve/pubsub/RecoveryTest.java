@@ -173,6 +173,20 @@ class RecoveryTest {
     }
 
     @Test
+    void shouldNotRepeatAMessageOfAClosedConnectionAfterOneOfItsSuccessor() {
+        device.connectTo(2).publish(message(ON_NODE_0, "old", 1));
+        device.close(true);
+        device.unacknowledged.clear();
+        cluster.loses = LinkMessage::hasResponse;
+        device.connectTo(2).publish(message(ON_NODE_0, "new", 1));
+        cluster.run(8000);
+        cluster.loses = sent -> false;
+        cluster.runUntil(device.unacknowledged::isEmpty);
+
+        assertThat(cluster.loggedPayloads()).as("I48").containsExactly("old", "old", "old", "new");
+    }
+
+    @Test
     void shouldRememberATakeoverWithACleanStart() throws InvalidProtocolBufferException {
         device.connect.setCleanStart(true);
         device.connectTo(0).connectTo(1);

@@ -19,8 +19,10 @@ import io.varve.record.BatchCodec;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -152,6 +154,7 @@ final class Lane {
                 new BatchBuilder(BatchCodec.NONE, shard.host.logs().maxBatchBytes(partition.topicId()), (int) Math.min(
                         BATCH_BYTES, queue.size() * (queue.element().message().getSerializedSize() + 96L)));
         List<Item> sent = new ArrayList<>();
+        Map<String, Attachment> closed = new HashMap<>(); // the batch's connections that have ended, by client id
         while (!queue.isEmpty() && batch.estimatedSizeBytes() < BATCH_BYTES) {
             Item item = queue.element();
             Intent intent = item.intent();
@@ -160,12 +163,17 @@ final class Lane {
                 queue.remove();
             } else if (intent != null && (!intent.committed || intent.uncertain)) {
                 break;
+            } else if (!closed.isEmpty() && closed.getOrDefault(message.getClientId(), item.from()) != item.from()) {
+                break; // I48: a repeated batch would put the older connection's records after the newer one's.
             } else if (batch.tryAppend(
                     message.getTimestampMs(),
                     item.key().getBytes(UTF_8),
                     message.getPayload().toByteArray(),
                     MqttRecords.headers(message, item.key(), intent == null ? null : intent.id))) {
                 sent.add(queue.remove());
+                if (item.from() != null && !item.from().isCurrent()) {
+                    closed.put(message.getClientId(), item.from());
+                }
                 if (intent != null) {
                     intent.uncertain = true;
                 }
