@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -72,6 +74,20 @@ class SecureMqttIT {
             meter.publish("dev/meter-7/power", "230");
             assertThat(meter.receive(1)).containsExactly("dev/meter-7/power 230");
             assertRefused("NOT_AUTHORIZED", () -> meter.publish("dev/meter-8/power", "0"));
+        }
+    }
+
+    /** Chromium cancels the handshake of a WebSocket whose server asks for a certificate. */
+    @Test
+    void shouldNotAskAWebSocketClientForACertificate() throws Exception {
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(
+                node.certificates.keyManagers(Certificates.client("browser")).getKeyManagers(),
+                node.certificates.trustManagers().getTrustManagers(),
+                null);
+        try (var socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", node.mqttWebSocketPort)) {
+            socket.startHandshake();
+            assertThat(socket.getSession().getLocalCertificates()).isNull();
         }
     }
 
