@@ -264,6 +264,7 @@ public final class MqttChecks implements MqttObserver {
         if (packet instanceof ToDevice.Accepted accepted) {
             truth.count(accepted.sessionPresent() ? "sessions resumed" : "sessions created");
             connection.inbox.isInherited = accepted.sessionPresent() && !connection.inbox.isLasting;
+            connection.resumedAt = accepted.sessionPresent() ? truth.endOffsets() : Map.of();
             sessions.accepted(connection, accepted.sessionPresent());
         } else if (packet instanceof ToDevice.Published published) {
             published(connection, published);
@@ -322,6 +323,8 @@ public final class MqttChecks implements MqttObserver {
                     connection + " received message " + MqttTruth.idOf(deliver.message()) + ", which is not committed");
         } else if (!deliver.duplicate()
                 && !matched.isEmpty()
+                && copies.get(0).offset()
+                        >= connection.resumedAt.getOrDefault(copies.get(0).partition(), 0)
                 && deliver.qos() != Math.min(granted, deliver.message().getQos())) {
             truth.fail(
                     "I46",

@@ -6,6 +6,7 @@ import io.varve.pubsub.device.FromDevice;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 
 /** The history of one connection of a device. The device and its node pass it to {@link MqttChecks} with each event. */
@@ -22,6 +23,9 @@ public final class MqttConnection {
     long openedMillis;
     /** A lower bound of when the session lost it. */
     long lostMillis;
+
+    /** The ends of the logs when it resumed a session. An earlier connection may have begun to deliver the records below them. */
+    Map<PartitionTruth, Integer> resumedAt = Map.of();
 
     boolean isSessionPresent;
     boolean isAccepted;
