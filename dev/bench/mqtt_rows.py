@@ -28,14 +28,14 @@ class Row:
 
 CLUSTERS = ("varve", "nats", "rabbit")
 ROWS = {
-    "ingest-3": Row("QoS 1 ingest, {:,} clients, three nodes", 3, "ingest", 1000, 150, 12, CLUSTERS, True),
-    "funnel-3": Row("Ingest to an MQTT subscriber, three nodes", 3, "ingest", 1000, 30, 3, ("varve",)),
-    "latency": Row("{:,} clients at 10 messages/s, three nodes", 3, "latency", 100, 90, 6),
+    "ingest-3": Row("QoS 1 ingest, {:,} clients, three nodes", 3, "ingest", 1000, 190, 27, CLUSTERS, True),
+    "funnel-3": Row("Ingest to an MQTT subscriber, three nodes", 3, "ingest", 1000, 40, 6, ("varve",)),
+    "latency": Row("{:,} clients at 10 messages/s, three nodes", 3, "latency", 100, 110, 14),
     "reconnect": Row("{:,} sessions reconnect after `kill -9`", 3, "reconnect", 15_000, 100, 0, ("varve",)),
-    "ingest-1": Row("QoS 1 ingest, {:,} clients, one node", 1, "ingest", 1000, 140, 5, tuple(SYSTEMS), True),
+    "ingest-1": Row("QoS 1 ingest, {:,} clients, one node", 1, "ingest", 1000, 150, 8, tuple(SYSTEMS), True),
     "funnel-1": Row("Ingest to an MQTT subscriber, one node", 1, "ingest", 1000, 20, 2, ("varve",)),
-    "fanout-0": Row("QoS 0 fan-out, 1 to {:,}", 1, "fanout-0", 1000, 90, 2),
-    "fanout-1": Row("QoS 1 fan-out, 1 to {:,}", 1, "fanout-1", 1000, 120, 2),
+    "fanout-0": Row("QoS 0 fan-out, 1 to {:,}", 1, "fanout-0", 1000, 90, 3),
+    "fanout-1": Row("QoS 1 fan-out, 1 to {:,}", 1, "fanout-1", 1000, 120, 3),
     "idle": Row("Memory per idle connection", 1, "idle", 15_000, 100),
 }
 
