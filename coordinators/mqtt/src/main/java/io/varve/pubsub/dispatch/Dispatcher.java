@@ -27,6 +27,11 @@ public final class Dispatcher {
     private static final int RESPONSE_BYTES = 256 << 10;
     private static final int RESPONSE_MESSAGES = 1000;
 
+    /** A feed without matches reports its progress after this time or this many records. Only the shard's checkpoint needs it. */
+    private static final long PROGRESS_MILLIS = 800;
+
+    private static final int PROGRESS_RECORDS = 500;
+
     private final Cores cores;
     private final DataLogs logs;
     private final PageCache pages;
@@ -77,7 +82,12 @@ public final class Dispatcher {
 
     public void tick() {
         for (Read read : List.copyOf(reads)) {
-            if (read.offset > read.request.getPosition().getOffset() || cores.steadyMillis() >= read.deadlineMillis) {
+            long examined = read.offset - read.request.getPosition().getOffset();
+            long ageMillis = cores.steadyMillis() - read.startMillis;
+            boolean mayWait = read.request.getKind() == Kind.KIND_FEED
+                    && examined < PROGRESS_RECORDS
+                    && ageMillis < PROGRESS_MILLIS;
+            if ((examined > 0 && !mayWait) || ageMillis >= Calls.PARK_MILLIS) {
                 read.finish();
             }
         }
@@ -90,7 +100,7 @@ public final class Dispatcher {
         private final Responder responder;
         private final DataPartition partition;
         private final LinkResponse.Builder response = LinkResponse.newBuilder();
-        private final long deadlineMillis = cores.steadyMillis() + Calls.PARK_MILLIS;
+        private final long startMillis = cores.steadyMillis();
         private final FilterTrie<Boolean> scanned = new FilterTrie<>();
         private long offset;
         private int bytes;
