@@ -4,6 +4,7 @@ package io.varve.broker.security;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AclEntry;
 import io.varve.proto.v1.Refusal;
+import io.varve.proto.v1.Resource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -25,7 +26,9 @@ public final class DenialLog {
 
     private final AuditLog audit;
     private final LongSupplier clock;
-    private final Map<Asked, Seen> all = new LinkedHashMap<>(); // guarded by this; the oldest first
+    private final Map<Asked, Seen> ofOthers = new LinkedHashMap<>(); // guarded by this; the oldest first
+    // Guarded by this. The many topic names of a fleet must not evict the denials of other clients.
+    private final Map<Asked, Seen> ofDevices = new LinkedHashMap<>();
     private final Map<String, Integer> linesByPrincipal = new HashMap<>(); // guarded by this; of the current second
     private long currentSecond; // guarded by this
 
@@ -50,6 +53,7 @@ public final class DenialLog {
         long untold;
         synchronized (this) {
             Asked asked = new Asked(by.who().principal(), question);
+            Map<Asked, Seen> all = question.resource() == Resource.RESOURCE_MQTT_TOPIC ? ofDevices : ofOthers;
             Seen seen = all.remove(asked);
             seen = seen == null ? new Seen() : seen;
             all.put(asked, seen);
@@ -82,6 +86,8 @@ public final class DenialLog {
     /** The latest first. */
     public synchronized List<Refusal> all() {
         List<Refusal> found = new ArrayList<>();
+        Map<Asked, Seen> all = new LinkedHashMap<>(ofOthers);
+        all.putAll(ofDevices);
         all.forEach((asked, seen) -> found.add(Refusal.newBuilder()
                 .setPrincipal(asked.principal())
                 .setHost(seen.host)

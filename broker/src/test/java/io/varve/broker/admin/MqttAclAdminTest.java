@@ -18,8 +18,10 @@ import io.varve.proto.v1.ChangeRulesRequest;
 import io.varve.proto.v1.ListRefusalsRequest;
 import io.varve.proto.v1.ListRulesRequest;
 import io.varve.proto.v1.Refusal;
+import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.TestAccessRequest;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -51,6 +53,16 @@ class MqttAclAdminTest {
                                 Caller.cluster(), request.setIncludeMqtt(true).build())
                         .getRulesList())
                 .hasSize(1);
+    }
+
+    @Test
+    void shouldKeepOtherDenialsWhenAFleetIsDenied() {
+        node.security.enforce();
+        ann.may(OPERATION_READ, Resource.RESOURCE_TOPIC, "orders");
+
+        IntStream.range(0, 2000).forEach(device -> ann.mayUseMqtt(OPERATION_WRITE, "dev/" + device, "c"));
+
+        assertThat(denials(false)).extracting(Refusal::getName).containsExactly("orders");
     }
 
     @Test

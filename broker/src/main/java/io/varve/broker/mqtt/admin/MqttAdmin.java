@@ -52,7 +52,7 @@ public final class MqttAdmin {
         this.context = context;
         this.routes = new RouteAdmin(context, data.queries(), audit);
         this.queries = new ShardQueries(calls, context.image());
-        this.deletions = new ShardDeletions(calls);
+        this.deletions = new ShardDeletions(calls, audit);
     }
 
     public CompletableFuture<AddMqttRouteResponse> addRoute(Caller caller, AddMqttRouteRequest request) {

@@ -3,6 +3,7 @@ package io.varve.broker.mqtt.admin;
 
 import io.varve.broker.admin.AdminErrors;
 import io.varve.broker.peer.Scatter;
+import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.internal.v1.ShardAdminRequest;
@@ -20,13 +21,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Deletes sessions and retained messages, with one request to each shard that is concerned. <i>Thread-safe.</i> */
-record ShardDeletions(ShardCalls calls) {
+record ShardDeletions(ShardCalls calls, AuditLog audit) {
     private static final int NAMES_MAX = 1000;
 
     CompletableFuture<DeleteMqttSessionsResponse> sessions(Caller caller, List<String> clientIds) {
         clientIds.forEach(clientId -> MqttNames.requireShort("a client id", clientId));
         return delete(
                         caller,
+                        "session",
                         clientIds,
                         part -> ShardAdminRequest.newBuilder()
                                 .setDeleteSessions(
@@ -43,6 +45,7 @@ record ShardDeletions(ShardCalls calls) {
         names.forEach(MqttNames::requireName);
         return delete(
                         caller,
+                        "retained message",
                         names,
                         part -> ShardAdminRequest.newBuilder()
                                 .setDeleteRetained(
@@ -55,6 +58,7 @@ record ShardDeletions(ShardCalls calls) {
 
     private CompletableFuture<List<MqttDeletion>> delete(
             Caller caller,
+            String kind,
             List<String> names,
             Function<List<String>, ShardAdminRequest.Builder> request,
             Function<String, Error> notDeleted) {
@@ -69,6 +73,7 @@ record ShardDeletions(ShardCalls calls) {
                                 caller, view, shard, request.apply(part).build())
                         .thenApply(answer -> {
                             Set<String> deleted = Set.copyOf(answer.orThrow().getDeletedList());
+                            deleted.forEach(name -> audit.changed(caller, "deleted MQTT " + kind + " " + name));
                             return part.stream()
                                     .map(name -> result(name, deleted.contains(name) ? null : notDeleted.apply(name)))
                                     .toList();

@@ -169,6 +169,9 @@ class MqttAdminTest {
                 .filteredOn(MqttDeletion::hasError)
                 .extracting(one -> one.getError().getOutcome())
                 .containsOnly(Outcome.OUTCOME_INDETERMINATE);
+        assertThat(node.security.audit)
+                .filteredOn(line -> line.contains("deleted MQTT session id"))
+                .hasSameSizeAs(results.stream().filter(one -> !one.hasError()).toList());
     }
 
     @Test
