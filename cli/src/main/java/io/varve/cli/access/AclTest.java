@@ -22,7 +22,6 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "test",
-        aliases = "check",
         description = {
             "Test whether ACLs allow a request.",
             "The output names the ACL that decides. The exit code is 5 if the request is denied."

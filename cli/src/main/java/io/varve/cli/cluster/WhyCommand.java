@@ -97,7 +97,10 @@ public final class WhyCommand implements Callable<Integer> {
                     throw CommandFailure.usage(
                             "the client id after mqtt-client/ is missing", "list the ids with varve mqtt session list");
                 }
-                yield List.of(requireMqtt(client, name));
+                // With a number, this can also be a partition of a topic named mqtt-client.
+                Optional<ExplainResponse> partition =
+                        name.matches("\\d{1,9}") ? find(client, topic(thing), true) : Optional.empty();
+                yield List.of(partition.orElseGet(() -> requireMqtt(client, name)));
             }
             case "" -> unnamed(client);
             default -> {
@@ -122,15 +125,13 @@ public final class WhyCommand implements Callable<Integer> {
         if (thing.indexOf(':') >= 0) {
             return List.of(ask(client, topic(thing)));
         }
-        // Until a cluster uses MQTT, a topic or a group of that name has precedence.
         Optional<ExplainResponse> mqtt = thing.equalsIgnoreCase("mqtt") ? findMqtt(client, "") : Optional.empty();
-        if (mqtt.isPresent() && isInUse(mqtt.get())) {
-            return List.of(mqtt.get());
-        }
         // A group may be called as the topic that it reads.
         List<ExplainResponse> found = new ArrayList<>();
-        find(client, topic(thing)).ifPresent(found::add);
-        find(client, ExplainRequest.newBuilder().setGroup(thing))
+        mqtt.filter(WhyCommand::isInUse).ifPresent(found::add);
+        boolean isOptional = !found.isEmpty();
+        find(client, topic(thing), isOptional).ifPresent(found::add);
+        find(client, ExplainRequest.newBuilder().setGroup(thing), isOptional)
                 .filter(group -> found.isEmpty() || !lacksCoordinator(group))
                 .ifPresent(found::add);
         mqtt.filter(service -> found.isEmpty()).ifPresent(found::add);
@@ -184,12 +185,15 @@ public final class WhyCommand implements Callable<Integer> {
         return request;
     }
 
-    private static Optional<ExplainResponse> find(VarveClient client, ExplainRequest.Builder request) {
+    /** @param isOptional whether a resource that the user may not describe counts as absent */
+    private static Optional<ExplainResponse> find(
+            VarveClient client, ExplainRequest.Builder request, boolean isOptional) {
         try {
             return Optional.of(ask(client, request));
         } catch (CompletionException e) {
             if (e.getCause() instanceof VarveException failure
-                    && Failures.of(failure).status() == ExitStatus.NOT_FOUND) {
+                    && (Failures.of(failure).status() == ExitStatus.NOT_FOUND
+                            || (isOptional && Failures.of(failure).status() == ExitStatus.DENIED))) {
                 return Optional.empty();
             }
             throw e;
