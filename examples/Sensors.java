@@ -73,7 +73,15 @@ public class Sensors {
     static MqttClient device(String room) throws MqttException {
         String address = System.getenv().getOrDefault("MQTT_ADDRESS", "localhost:1883");
         MqttClient device = new MqttClient("tcp://" + address, NAME + "-" + room, new MemoryPersistence());
-        device.connect();
+        for (int attempt = 1; !device.isConnected(); attempt++) {
+            try {
+                device.connect();
+            } catch (MqttException e) { // A failover can interrupt a CONNECT.
+                if (attempt == 5) {
+                    throw e;
+                }
+            }
+        }
         device.subscribe(NAME + "/" + room + "/command", 1, (name, command) -> print(room + " received: " + command));
         return device;
     }

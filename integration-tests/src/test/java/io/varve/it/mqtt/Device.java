@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.hivemq.client.mqtt.MqttGlobalPublishFilter;
 import com.hivemq.client.mqtt.datatypes.MqttQos;
+import com.hivemq.client.mqtt.exceptions.ConnectionClosedException;
 import com.hivemq.client.mqtt.mqtt5.Mqtt5BlockingClient;
 import com.hivemq.client.mqtt.mqtt5.Mqtt5Client;
 import com.hivemq.client.mqtt.mqtt5.Mqtt5ClientBuilder;
@@ -51,6 +52,9 @@ public final class Device implements AutoCloseable {
     }
 
     private static boolean isTemporary(Throwable failure) {
+        if (failure instanceof ConnectionClosedException) {
+            return true; // The coordinator changed during the CONNECT.
+        }
         return failure instanceof Mqtt5ConnAckException refusal
                 && List.of(Mqtt5ConnAckReasonCode.SERVER_UNAVAILABLE, Mqtt5ConnAckReasonCode.SERVER_BUSY)
                         .contains(refusal.getMqttMessage().getReasonCode());

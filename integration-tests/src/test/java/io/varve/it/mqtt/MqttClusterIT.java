@@ -108,7 +108,7 @@ class MqttClusterIT {
         String large = "x".repeat(100_000);
         String url = "ws://127.0.0.1:" + nodes.files(2).mqttWebSocketPort() + "/mqtt";
         try (MqttClient page = new MqttClient(url, "page", new MemoryPersistence())) {
-            page.connect();
+            await().atMost(Device.TIMEOUT).ignoreExceptions().untilAsserted(page::connect);
             page.subscribe("lamp/state", 2, (topic, message) -> shown.add(message.toString()));
             page.publish("lamp/set", large.getBytes(UTF_8), 2, false);
             assertThat(lamp.receive(1)).containsExactly("lamp/set " + large);
@@ -182,7 +182,7 @@ class MqttClusterIT {
         assertThat(admin.describeSession("meter").join().subscriptions()).isEqualTo(Map.of("meters/cmd", 2));
         assertThat(admin.describeShards().join()).hasSize(16);
         assertThat(admin.listRoutes().join()).endsWith(new MqttRoute("#", "mqtt", MqttRoute.Direction.BOTH, false));
-        awaitOutput(1, "why mqtt", 0, "MQTT has ");
+        awaitOutput(1, "why mqtt", 0, "(?s)MQTT has .*6 partitions");
         awaitOutput(1, "why mqtt-client/meter", 0, "is connected to node");
         awaitOutput(3, "mqtt retained list meters/+ -o json", 0, "(?s)meters/1.*meters/2");
 
