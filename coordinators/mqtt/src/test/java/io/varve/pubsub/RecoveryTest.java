@@ -15,6 +15,7 @@ import io.varve.pubsub.link.MqttStatus;
 import io.varve.record.LogRecord;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -65,12 +66,17 @@ class RecoveryTest {
 
     @Test
     void shouldAcceptAConnectionOnlyAfterAllEarlierWillsOfItsClient() {
-        cluster.loses = sent -> sent.getRequest().hasAppend()
+        Predicate<LinkMessage> stalled = sent -> sent.getRequest().hasAppend()
                 && sent.getRequest().getAppend().getPosition().getPartition() == 0;
         for (String name : List.of(ON_NODE_0, ON_NODE_1, "unused")) {
             device.withWill(name, 0).connect.getWillBuilder().setTopic(name);
             device.open(1);
             cluster.run(1000);
+            // On a new channel, the shard cannot tell that the client has had no CONNACK, so its will counts.
+            cluster.loses = stalled.or(LinkMessage::hasRelay);
+            cluster.run(2000);
+            cluster.loses = stalled;
+            cluster.run(3000);
         }
         cluster.loses = sent -> false;
         cluster.runUntil(() -> device.connected);

@@ -78,6 +78,7 @@ final class TestCluster {
 
     private final ManualLoop[] loops = new ManualLoop[NODES];
     private final Deque<Runnable> nextStep = new ArrayDeque<>();
+    private Routes routes = ROUTES;
     private long nowMillis;
 
     TestCluster(long seed) {
@@ -167,8 +168,13 @@ final class TestCluster {
         }
     }
 
+    void setRoutes(Route... next) {
+        routes = new Routes(routes.version() + 1, List.of(next));
+        publishView();
+    }
+
     private void publishView() {
-        MqttView view = new MqttView(leaders(shards), ROUTES, Map.of(TOPIC, leaders(data)));
+        MqttView view = new MqttView(leaders(shards), routes, Map.of(TOPIC, leaders(data)));
         Arrays.stream(nodes).forEach(node -> node.viewChanged(view));
     }
 

@@ -41,6 +41,22 @@ class DeviceBoundsTest {
     }
 
     @Test
+    void shouldEndAConnectionWhoseSessionNeverAnswers() {
+        node.sessions.accepting = false;
+        TestClient client = node.open().send(CONNECT_5).advance(44_999);
+        assertThat(client.ended).isFalse();
+        client.advance(1).expectSilentEnd();
+    }
+
+    @Test
+    void shouldReportAClientThatLeavesBeforeItsConnack() {
+        node.sessions.accepting = false;
+        TestClient client = node.open().send(CONNECT_5).advance(5_000);
+        client.core.endOfInput();
+        assertThat(node.session().received(FromDevice.Close.class)).hasSize(1);
+    }
+
+    @Test
     void shouldEndHalfAConnectAfterTenSecondsEvenIfItTrickles() {
         TestClient client = node.open().send("10 20 'MQTT'").advance(9_999).send("04");
         assertThat(client.ended).isFalse();

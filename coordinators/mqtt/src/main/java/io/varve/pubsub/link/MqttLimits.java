@@ -8,10 +8,10 @@ package io.varve.pubsub.link;
  * @param subscriptionsPerSession further subscriptions are refused
  * @param retainedMessages further topic names are delivered but not retained
  * @param retainedBytes the same, for the size of all retained messages
- * @param pendingOffsets the most matches that all sessions keep as offsets, beyond 32 each; later ones are found by a scan
+ * @param pendingOffsets the most matches that all sessions keep as offsets, beyond 32 for each connected one; later ones are found by a scan
  * @param cacheBytes the size of each of two caches: of parsed records at the dispatcher, and of payloads at the sessions
  * @param appendBytes the most that may wait to be appended; further publishes are refused
- * @param sessionBytes the heap for subscriptions and wills; beyond it, further ones are refused
+ * @param sessionBytes the heap for subscriptions and wills; beyond it, further ones are refused. Unreleased QoS 2 messages may take half as much again.
  */
 public record MqttLimits(
         int sessions,

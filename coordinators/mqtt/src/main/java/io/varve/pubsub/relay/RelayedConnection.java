@@ -97,6 +97,8 @@ final class RelayedConnection {
                 sendIfAttached(packet(received.packetId()).setReceived(true));
             } else if (packet instanceof FromDevice.Written written) {
                 sendIfAttached(packet(0).setWrittenBytes(written.bytes()));
+            } else if (packet instanceof FromDevice.Close && !attachSent && waiting.isEmpty()) {
+                end(ReasonCodes.SUCCESS, ""); // A late attach would take over the client's next connection.
             } else {
                 waiting.add(packet);
             }

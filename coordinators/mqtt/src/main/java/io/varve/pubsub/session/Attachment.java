@@ -21,6 +21,7 @@ final class Attachment {
     final Session session;
     final String address;
     final int receiveMaximum;
+    final boolean repeated;
     final Deque<Outcome> outcomes = new ArrayDeque<>(1);
 
     /** The packet ids that the device has been given and has not finished, with the sizes of their messages. */
@@ -46,6 +47,7 @@ final class Attachment {
         this.channel = channel;
         this.number = number;
         this.session = session;
+        this.repeated = attach.getRepeatedAttach();
         this.address = attach.getAddress();
         this.receiveMaximum = Math.max(1, attach.getReceiveMaximum());
         attach.getOpenPacketIdsList().forEach(id -> sent.put(id, 0));

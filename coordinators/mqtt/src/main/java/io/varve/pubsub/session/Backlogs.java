@@ -36,7 +36,8 @@ final class Backlogs {
 
     private int room(Session session) {
         int size = session.pending.size();
-        boolean nodeIsFull = size >= SessionRecords.STORED_PENDING_MAX
+        boolean offline = session.attachment == null && session.group == null;
+        boolean nodeIsFull = (offline || size >= SessionRecords.STORED_PENDING_MAX)
                 && shard.nodeSum(one -> one.pendingOffsets)
                         >= shard.cores.limits().pendingOffsets();
         return nodeIsFull ? 0 : PENDING_MAX - size;
@@ -170,6 +171,7 @@ final class Backlogs {
         if (shard.cores.view().routes().outwardOf(partition.topicId()).isEmpty()) {
             session.scans.remove(partition);
             shard.writer.changed(session);
+            shard.deliveries.wake(session); // It may be behind in other partitions.
             return;
         }
         ReadMessages.Builder read = ReadMessages.newBuilder()

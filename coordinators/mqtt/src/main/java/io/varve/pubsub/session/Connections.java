@@ -23,6 +23,8 @@ final class Connections {
     /** A client with a will up to this size can return to its session on a full node, such as one that has inherited shards. */
     private static final int RETURNING_WILL_BYTES = 1024;
 
+    private static final String ANONYMOUS = "User:ANONYMOUS";
+
     private final Shard shard;
     private final Map<Session, Long> detached = new LinkedHashMap<>(); // in the order of their deadlines
     private final TreeSet<Session> byDeadline =
@@ -60,8 +62,7 @@ final class Connections {
                 return;
             }
             unattach(session);
-        } else if (before != null
-                && (before.getGroup() || !before.getPrincipal().equals(attach.getPrincipal()))) {
+        } else if (before != null && !isOpenTo(before, attach.getPrincipal())) {
             refuse(attachment, ReasonCodes.NOT_AUTHORIZED, "the client id belongs to another user's session");
             return;
         } else if (before == null
@@ -102,6 +103,13 @@ final class Connections {
                                 shard.deliveries.resume(attachment);
                             }
                         }));
+    }
+
+    /** An anonymous session is open to everyone, so that devices keep their sessions when security is turned on. */
+    private static boolean isOpenTo(StoredConnection stored, String principal) {
+        return !stored.getGroup()
+                && (stored.getPrincipal().equals(principal)
+                        || stored.getPrincipal().equals(ANONYMOUS));
     }
 
     private void refuse(Attachment attachment, int reason, String why) {
@@ -160,6 +168,10 @@ final class Connections {
 
     void disconnect(Session session, int reason, String why) {
         Attachment old = session.attachment;
+        if (old != null && !old.accepted && !old.repeated) { // A client that never got a CONNACK has no will.
+            session.connection =
+                    requireNonNull(session.connection).toBuilder().clearWill().build();
+        }
         unattach(session);
         lose(session, why);
         if (old != null) {
@@ -217,6 +229,7 @@ final class Connections {
         }
         shard.subscriptions.removeAll(session);
         shard.backlogs.clear(session);
+        shard.intents -= session.intents.size();
         session.intents.clear();
         session.group = null;
         update(session, null);

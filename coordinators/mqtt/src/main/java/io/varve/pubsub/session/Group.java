@@ -18,6 +18,7 @@ final class Group {
         long heardMillis;
         long verifyMillis;
         int qos;
+        int freeSlots;
 
         /** The pull that waits for messages. */
         @Nullable

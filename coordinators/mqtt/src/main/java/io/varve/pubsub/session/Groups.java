@@ -54,6 +54,9 @@ final class Groups {
             List<Ref> refs = request.getPositionsList().stream().map(Ref::of).toList();
             if (request.getKind() == ShareRequest.Kind.KIND_DONE) {
                 refs.forEach(member.leased::remove);
+            } else if (request.getKind() == ShareRequest.Kind.KIND_RENEW) {
+                takeBack(session, group, member, refs);
+                member.heardMillis = shard.cores.steadyMillis();
             } else {
                 takeBack(session, group, member, refs);
                 member.verifyMillis = shard.cores.steadyMillis() + (pull ? VERIFY_MILLIS : 0);
@@ -61,6 +64,7 @@ final class Groups {
             if (pull) {
                 member.pull = responder;
                 member.qos = request.getQos();
+                member.freeSlots = request.getMaxMessages();
                 member.heardMillis = shard.cores.steadyMillis();
                 group.waiting.add(member);
             }
@@ -163,8 +167,9 @@ final class Groups {
             bytes += message.getSerializedSize() + 64;
             if (Math.min(member.qos, message.getQos()) > 0) { // M9
                 member.leased.add(ref);
+                member.freeSlots--;
             }
-            if (member.leased.size() < LEASED_MAX) {
+            if (member.leased.size() < LEASED_MAX && member.freeSlots > 0) {
                 turn.add(member);
             }
         }

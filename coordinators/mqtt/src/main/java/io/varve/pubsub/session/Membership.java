@@ -11,4 +11,5 @@ final class Membership {
     final Deque<LoggedMessage> queued = new ArrayDeque<>(1);
 
     boolean pulling;
+    int pulledQos;
 }

@@ -4,17 +4,25 @@ package io.varve.pubsub.session;
 import static java.util.Objects.requireNonNull;
 
 import io.varve.proto.MqttFilters;
+import io.varve.proto.coordinator.v1.LoggedMessage;
 import io.varve.proto.internal.v1.LinkRequest;
 import io.varve.proto.internal.v1.LinkResponse;
 import io.varve.proto.internal.v1.ShareRequest;
 import io.varve.proto.v1.MqttSubscription;
+import io.varve.pubsub.link.MqttObserver;
 import io.varve.pubsub.link.Responder;
 import java.util.List;
 import java.util.function.Consumer;
 
 /** Pulls the messages of shared subscriptions for this shard's connected clients. */
 final class Memberships {
+    private static final long RENEW_MILLIS = 4000;
+
+    /** M11: a connection that has queued this much, over all of its groups, takes no further answers. */
+    private static final int QUEUED_BYTES_MAX = 1 << 20;
+
     private final Shard shard;
+    private long renewedMillis;
 
     Memberships(Shard shard) {
         this.shard = shard;
@@ -77,24 +85,82 @@ final class Memberships {
                     done(to, group, ref);
                 }
             }
-            if (!membership.pulling) {
-                pull(to, group, membership, options.getQos());
+        });
+        to.memberships.forEach((group, membership) -> {
+            if (!membership.pulling
+                    && membership.queued.isEmpty()
+                    && shard.deliveries.canSend(to, qosOf(to, group))
+                    && hasRoom(to)) {
+                pull(to, group, membership);
             }
         });
     }
 
-    private void pull(Attachment to, String group, Membership membership, int qos) {
-        ShareRequest.Builder pull =
-                ShareRequest.newBuilder().setKind(ShareRequest.Kind.KIND_PULL).setQos(qos);
-        to.session.inFlight.values().stream()
-                .filter(one -> group.equals(one.share))
-                .forEach(one -> pull.addPositions(one.ref.position()));
+    private void pull(Attachment to, String group, Membership membership) {
+        int qos = qosOf(to, group);
+        ShareRequest.Builder pull = listingHeld(to, group)
+                .setKind(ShareRequest.Kind.KIND_PULL)
+                .setQos(qos)
+                .setMaxMessages(Math.max(1, shard.deliveries.freeSlots(to)));
         membership.pulling = true;
+        membership.pulledQos = qos;
         call(group, to.session.clientId, pull, response -> {
             membership.pulling = false;
-            membership.queued.addAll(response.getMessagesList());
+            if (hasRoom(to)) {
+                membership.queued.addAll(response.getMessagesList());
+            } else { // The next pull or renewal returns the leased ones.
+                response.getMessagesList().stream()
+                        .filter(one -> !isLeased(one, qos))
+                        .forEach(one -> shard.cores.observer().dropped(MqttObserver.Drop.SLOW_SUBSCRIBER, 1));
+            }
             shard.deliveries.wake(to.session);
         });
+    }
+
+    void tick() {
+        if (shard.cores.steadyMillis() - renewedMillis >= RENEW_MILLIS) {
+            renewedMillis = shard.cores.steadyMillis();
+            shard.channels
+                    .values()
+                    .forEach(channel -> channel.attachments.values().forEach(this::renew));
+        }
+    }
+
+    /** A busy client keeps the messages that it has been sent. Those that are only queued return to the group. */
+    private void renew(Attachment to) {
+        to.memberships.forEach((group, membership) -> {
+            if (!membership.pulling) {
+                membership.queued.removeIf(one -> isLeased(one, membership.pulledQos));
+                tell(group, to.session.clientId, listingHeld(to, group).setKind(ShareRequest.Kind.KIND_RENEW));
+                shard.deliveries.wake(to.session);
+            }
+        });
+    }
+
+    private static ShareRequest.Builder listingHeld(Attachment to, String group) {
+        ShareRequest.Builder request = ShareRequest.newBuilder();
+        to.session.inFlight.values().stream()
+                .filter(one -> group.equals(one.share))
+                .forEach(one -> request.addPositions(one.ref.position()));
+        return request;
+    }
+
+    private static boolean hasRoom(Attachment to) {
+        long bytes = 0;
+        for (Membership membership : to.memberships.values()) {
+            for (LoggedMessage one : membership.queued) {
+                bytes += HeapSizes.of(one.getMessage());
+            }
+        }
+        return bytes < QUEUED_BYTES_MAX;
+    }
+
+    private static boolean isLeased(LoggedMessage logged, int qos) {
+        return Math.min(qos, logged.getMessage().getQos()) > 0;
+    }
+
+    private static int qosOf(Attachment to, String group) {
+        return requireNonNull(to.session.subscriptions.get(group)).options().getQos();
     }
 
     void call(String group, String member, ShareRequest.Builder request, Consumer<LinkResponse> then) {

@@ -64,9 +64,9 @@ final class Publishes {
         if (known != null && known.appended) {
             settle(from, outcome, ReasonCodes.SUCCESS);
         } else if (target == null) {
-            settle(from, outcome, ReasonCodes.TOPIC_NAME_INVALID);
+            refuse(from, outcome, packetId, known, ReasonCodes.TOPIC_NAME_INVALID);
         } else if (known == null
-                && (session.intents.size() >= INTENTS_MAX
+                && ((message.getQos() == 2 && !hasRoomForIntent(session))
                         || shard.nodeSum(one -> one.appendBytes)
                                 >= shard.cores.limits().appendBytes())) {
             if (message.getQos() == 0) {
@@ -74,9 +74,7 @@ final class Publishes {
             }
             settle(from, outcome, ReasonCodes.QUOTA_EXCEEDED);
         } else {
-            Intent intent = message.getQos() == 2
-                    ? session.intents.computeIfAbsent(packetId, unused -> new Intent(nextId()))
-                    : null;
+            Intent intent = message.getQos() == 2 && known == null ? addIntent(session, packetId) : known;
             if (intent != null && intent.from == null) {
                 prepare(intent, target.lane(), then -> shard.writer.commit(session, then));
             }
@@ -88,15 +86,38 @@ final class Publishes {
                                             from,
                                             ReasonCodes.SERVER_BUSY,
                                             "a message could not be appended within 30 s");
-                                } else if (intent != null
-                                        && reason != ReasonCodes.SUCCESS
-                                        && session.intents.remove(packetId, intent)) {
-                                    // The client may use the packet id again as soon as it has the refusal.
-                                    shard.writer.commit(session, () -> settle(from, outcome, reason));
+                                } else if (reason != ReasonCodes.SUCCESS) {
+                                    refuse(from, outcome, packetId, intent, reason);
                                 } else {
                                     settle(from, outcome, reason);
                                 }
                             }));
+        }
+    }
+
+    /** M11: a session can always have one, so that clients that never release theirs do not stop the others. */
+    private boolean hasRoomForIntent(Session session) {
+        return session.intents.isEmpty()
+                || (session.intents.size() < INTENTS_MAX
+                        && shard.nodeSum(one -> one.intents) * HeapSizes.INTENT_BYTES
+                                < shard.cores.limits().sessionBytes() / 2);
+    }
+
+    private Intent addIntent(Session session, int packetId) {
+        Intent intent = new Intent(nextId());
+        session.intents.put(packetId, intent);
+        shard.intents++;
+        return intent;
+    }
+
+    /** The client may use the packet id again as soon as it has the refusal, so the intent's removal commits first. */
+    private void refuse(
+            Attachment from, Attachment.Outcome outcome, int packetId, @Nullable Intent intent, int reason) {
+        if (intent != null && from.session.intents.remove(packetId, intent)) {
+            shard.intents--;
+            shard.writer.commit(from.session, () -> settle(from, outcome, reason));
+        } else {
+            settle(from, outcome, reason);
         }
     }
 
@@ -118,6 +139,9 @@ final class Publishes {
     void release(Attachment from, int packetId) {
         int reason =
                 from.session.intents.remove(packetId) == null ? ReasonCodes.PACKET_ID_NOT_FOUND : ReasonCodes.SUCCESS;
+        if (reason == ReasonCodes.SUCCESS) {
+            shard.intents--;
+        }
         shard.writer.commit(
                 from.session,
                 () -> from.send(from.packet(packetId).setCompleted(true).setReason(reason))); // M2

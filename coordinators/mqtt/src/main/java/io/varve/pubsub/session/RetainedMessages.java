@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
@@ -33,6 +34,15 @@ final class RetainedMessages {
     private static final int PAGE_MESSAGES = 64;
     private static final int NAMES_EXAMINED_MAX = 20_000;
 
+    /** M11: the most pages that this shard awaits from one shard of another node. */
+    private static final int READS_MAX = 8;
+
+    /** The reads from one shard. Each shard has its own, so that an unavailable one delays no others. */
+    private static final class Reads {
+        final Set<Session> waiting = new LinkedHashSet<>();
+        int open;
+    }
+
     private record Query(Offsets ends, Runnable answer, Responder responder, long deadlineMillis) {}
 
     long bytes;
@@ -40,6 +50,7 @@ final class RetainedMessages {
     private final TreeMap<String, LoggedMessage> messages = new TreeMap<>();
     private final Set<String> changed = new LinkedHashSet<>();
     private final List<Query> waiting = new ArrayList<>();
+    private final Map<Integer, Reads> readsByShard = new TreeMap<>();
     private long sweepMillis;
 
     RetainedMessages(Shard shard) {
@@ -71,8 +82,8 @@ final class RetainedMessages {
 
     void load(String name, @Nullable LoggedMessage message) {
         LoggedMessage replaced = message == null ? messages.remove(name) : messages.put(name, message);
-        bytes += (message == null ? 0 : message.getSerializedSize())
-                - (replaced == null ? 0 : replaced.getSerializedSize());
+        bytes += (message == null ? 0 : HeapSizes.ofRetained(message))
+                - (replaced == null ? 0 : HeapSizes.ofRetained(replaced));
     }
 
     void offer(LoggedMessage logged) {
@@ -87,7 +98,7 @@ final class RetainedMessages {
         }
         MqttLimits limits = shard.cores.limits();
         if (shard.nodeSum(one -> one.retained.count()) >= limits.retainedMessages()
-                || shard.nodeSum(one -> one.retained.bytes) + logged.getSerializedSize() > limits.retainedBytes()) {
+                || shard.nodeSum(one -> one.retained.bytes) + HeapSizes.ofRetained(logged) > limits.retainedBytes()) {
             shard.cores.observer().dropped(MqttObserver.Drop.RETAINED_LIMIT, 1);
         } else {
             load(message.getTopic(), logged);
@@ -177,6 +188,14 @@ final class RetainedMessages {
         if (to.askingRetained || !shard.deliveries.canSend(to, 0) || !shard.deliveries.canSend(to, 1)) {
             return;
         }
+        Reads reads = readsByShard.computeIfAbsent(cursor.getShard(), unused -> new Reads());
+        if (reads.open >= READS_MAX
+                && shard.cores.view().leader(cursor.getShard()).nodeId()
+                        != shard.cores.peers().nodeId()) {
+            reads.waiting.add(to.session);
+            return;
+        }
+        reads.open++;
         to.askingRetained = true;
         ReadRetained.Builder read = ReadRetained.newBuilder()
                 .setCursor(cursor)
@@ -187,7 +206,21 @@ final class RetainedMessages {
                 deliver(to, cursor, response);
             }
             shard.deliveries.wake(to.session);
+            reads.open--;
+            askForWaiting(reads);
         });
+    }
+
+    private void askForWaiting(Reads reads) {
+        while (reads.open < READS_MAX && !reads.waiting.isEmpty()) {
+            Session next = reads.waiting.iterator().next();
+            reads.waiting.remove(next);
+            if (next.attachment != null && !next.retained.isEmpty()) {
+                ask(next.attachment);
+            } else {
+                shard.deliveries.wake(next);
+            }
+        }
     }
 
     private void deliver(Attachment to, RetainedCursor cursor, LinkResponse page) {

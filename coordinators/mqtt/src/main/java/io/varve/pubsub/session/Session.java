@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
 
+import com.google.protobuf.ByteString;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.coordinator.v1.RetainedCursor;
 import io.varve.proto.coordinator.v1.StoredConnection;
-import io.varve.proto.coordinator.v1.StoredDelivery;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.proto.v1.MqttSubscription;
 import io.varve.pubsub.route.DataPartition;
@@ -97,7 +97,7 @@ final class Session {
 
     boolean subscriptionsChanged;
     boolean subscriptionsWritten;
-    StoredDelivery writtenDelivery = StoredDelivery.getDefaultInstance();
+    ByteString writtenDelivery = ByteString.EMPTY; // serialized, because the parsed form is several times larger
     boolean deliveryWritten;
 
     Session(String clientId) {

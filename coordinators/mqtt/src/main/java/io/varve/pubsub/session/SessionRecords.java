@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.varve.coordinator.core.Entry;
+import io.varve.proto.coordinator.v1.LogPosition;
 import io.varve.proto.coordinator.v1.MqttRecord;
 import io.varve.proto.coordinator.v1.MqttRecordKey;
 import io.varve.proto.coordinator.v1.StoredConnection;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +60,7 @@ final class SessionRecords {
             case SUBSCRIPTIONS -> loadSubscriptions(shard.session(key.getSubscriptions()), value);
             case DELIVERY -> {
                 Session session = shard.session(key.getDelivery());
-                session.writtenDelivery = value.getDelivery();
+                session.writtenDelivery = value.getDelivery().toByteString();
                 session.deliveryWritten = value.hasDelivery();
             }
             case WILL -> shard.wills.load(key.getWill(), value.hasWill() ? value.getWill() : null);
@@ -81,24 +84,32 @@ final class SessionRecords {
                         : new Group(value.getSubscriptions().getMembersList());
     }
 
-    /** Rebuilds a loaded session's deliveries from its last record. */
-    static void restoreDelivery(Session session) {
-        StoredDelivery stored = session.writtenDelivery;
+    /** Rebuilds a loaded session's deliveries from its last record. All sessions share the objects in {@code partitions}. */
+    static void restoreDelivery(Session session, Map<DataPartition, DataPartition> partitions) {
+        StoredDelivery stored;
+        try {
+            stored = StoredDelivery.parseFrom(session.writtenDelivery);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("a loaded session's deliveries cannot be parsed", e);
+        }
+        Function<LogPosition, DataPartition> partitionOf =
+                at -> partitions.computeIfAbsent(DataPartition.of(at), first -> first);
+        Function<LogPosition, Ref> refOf = at -> new Ref(partitionOf.apply(at), at.getOffset());
         for (StoredInFlight one : stored.getInFlightList()) {
             Session.InFlight delivery =
-                    new Session.InFlight(Ref.of(one.getPosition()), one.getQos(), one.getRetained());
+                    new Session.InFlight(refOf.apply(one.getPosition()), one.getQos(), one.getRetained());
             delivery.received = one.getReceived();
             delivery.duplicate = true;
             session.inFlight.put(one.getPacketId(), delivery);
         }
-        stored.getPendingList().forEach(at -> session.pending.add(new Session.Pending(Ref.of(at), false)));
-        stored.getScansList().forEach(at -> session.scans.put(DataPartition.of(at), at.getOffset()));
-        stored.getMarksList().forEach(at -> session.marks.put(DataPartition.of(at), at.getOffset()));
+        stored.getPendingList().forEach(at -> session.pending.add(new Session.Pending(refOf.apply(at), false)));
+        stored.getScansList().forEach(at -> session.scans.put(partitionOf.apply(at), at.getOffset()));
+        stored.getMarksList().forEach(at -> session.marks.put(partitionOf.apply(at), at.getOffset()));
         stored.getIntentsList().forEach(intent -> session.intents.put(intent.getPacketId(), Intent.of(intent)));
         session.retained.addAll(stored.getRetainedList());
         session.lastPacketId = stored.getLastPacketId();
         session.writtenDelivery =
-                stored.toBuilder().clearMarks().clearLastPacketId().build();
+                stored.toBuilder().clearMarks().clearLastPacketId().build().toByteString();
     }
 
     /** Adds the records of the session's parts that have changed. */
@@ -117,8 +128,9 @@ final class SessionRecords {
 
         session.marks.entrySet().removeIf(mark -> mark.getValue() <= storedPositions.get(mark.getKey()));
         StoredDelivery delivery = delivery(session);
-        if (connection == null ? session.deliveryWritten : !delivery.equals(session.writtenDelivery)) {
-            session.writtenDelivery = delivery;
+        ByteString serialized = delivery.toByteString();
+        if (connection == null ? session.deliveryWritten : !serialized.equals(session.writtenDelivery)) {
+            session.writtenDelivery = serialized;
             session.deliveryWritten = connection != null;
             StoredDelivery.Builder whole = delivery.toBuilder().setLastPacketId(session.lastPacketId);
             session.marks.forEach((partition, offset) -> whole.addMarks(partition.at(offset)));

@@ -64,6 +64,7 @@ public final class Shard implements StateMachine {
 
     long appendBytes;
     long pendingOffsets;
+    long intents;
     private long sessionBytes;
     private boolean active;
 
@@ -98,9 +99,11 @@ public final class Shard implements StateMachine {
         instance = Long.toUnsignedString(cores.peers().incarnation(), Character.MAX_RADIX) + "-" + cores.nextNumber();
         feeds.followRoutes();
         sessions.values().removeIf(session -> session.connection == null);
+        Map<DataPartition, DataPartition> partitions = new TreeMap<>();
         for (Session session : List.copyOf(sessions.values())) {
             StoredConnection stored = requireNonNull(session.connection);
-            SessionRecords.restoreDelivery(session);
+            SessionRecords.restoreDelivery(session, partitions);
+            intents += session.intents.size();
             pendingOffsets += session.pending.size();
             subscriptions.loaded(session);
             connections.loaded(session, stored);
@@ -218,6 +221,7 @@ public final class Shard implements StateMachine {
         connections.tick();
         subscriptions.tick();
         groups.tick();
+        memberships.tick();
     }
 
     public void endTurn() {
@@ -251,7 +255,8 @@ public final class Shard implements StateMachine {
 
     /** M11: returns whether the node's subscriptions and wills have used up their heap. */
     boolean isFull() {
-        return nodeSum(one -> one.sessionBytes) >= cores.limits().sessionBytes();
+        return nodeSum(one -> one.sessionBytes + one.wills.heapBytes)
+                >= cores.limits().sessionBytes();
     }
 
     long nodeSum(ToLongFunction<Shard> quantity) {

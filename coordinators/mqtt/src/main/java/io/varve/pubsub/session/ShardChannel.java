@@ -9,12 +9,14 @@ import io.varve.proto.v1.MqttMessage;
 import io.varve.pubsub.link.Cores;
 import io.varve.pubsub.link.Origin;
 import io.varve.pubsub.link.Peers;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** The shard's end of the channel from one relay (M12). */
 final class ShardChannel {
+    private static final int PACKETS_MAX = Peers.FRAME_BYTES / 64;
+
     final Origin origin;
     final long number;
     final Map<Long, Attachment> attachments = new LinkedHashMap<>();
@@ -28,8 +30,11 @@ final class ShardChannel {
     private final Cores cores;
     private final int shard;
     private ShardBatch.Builder batch = ShardBatch.newBuilder();
-    private @Nullable MqttMessage lastMessage;
-    private int batchBytes;
+
+    /** The index of each message of the batch. A message that fans out is one object. The map is never iterated. */
+    private IdentityHashMap<MqttMessage, Integer> indexes = new IdentityHashMap<>();
+
+    private int messageBytes;
     private long sent;
     private long sentMillis;
 
@@ -45,20 +50,26 @@ final class ShardChannel {
             return;
         }
         batch.addPackets(packet);
-        batchBytes += 64;
-        if (batchBytes >= Peers.FRAME_BYTES) {
+        if (batch.getPacketsCount() >= PACKETS_MAX) {
             sendBatch();
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // A message that fans out is one object.
     void deliver(SessionPacket.Builder packet, DeliverMessage.Builder flags, MqttMessage message) {
-        if (message != lastMessage) {
-            lastMessage = message;
-            batch.addMessages(message);
-            batchBytes += message.getSerializedSize();
+        if (ended) {
+            return;
         }
-        send(packet.setDeliver(flags.setMessage(batch.getMessagesCount() - 1)));
+        Integer index = indexes.get(message);
+        if (index == null) {
+            if (messageBytes >= Peers.FRAME_BYTES) {
+                sendBatch();
+            }
+            index = batch.getMessagesCount();
+            indexes.put(message, index);
+            batch.addMessages(message);
+            messageBytes += message.getSerializedSize();
+        }
+        send(packet.setDeliver(flags.setMessage(index)));
     }
 
     /** Sends the packets of this turn, or a heartbeat if one is due. */
@@ -81,8 +92,10 @@ final class ShardChannel {
                 .setSequence(sent++);
         cores.peers().send(origin.nodeId(), LinkMessage.newBuilder().setShard(batch));
         batch = ShardBatch.newBuilder();
-        lastMessage = null;
-        batchBytes = 0;
+        if (!indexes.isEmpty()) {
+            indexes = new IdentityHashMap<>();
+        }
+        messageBytes = 0;
         sentMillis = cores.steadyMillis();
     }
 }

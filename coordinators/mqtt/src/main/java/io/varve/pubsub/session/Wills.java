@@ -8,7 +8,6 @@ import io.varve.proto.coordinator.v1.StoredWill;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.pubsub.device.ReasonCodes;
 import io.varve.pubsub.link.MqttObserver;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -30,12 +29,13 @@ final class Wills {
         }
     }
 
-    /** The number of a client's due wills, which may go to different partitions, and the tasks that wait for all of them. */
+    /** The number of a client's due wills, which may go to different partitions, and the task that waits for all of them. */
     private static final class OfClient {
-        final List<Runnable> waiting = new ArrayList<>(0);
+        Runnable waiting = () -> {};
         int due;
     }
 
+    long heapBytes;
     private final Shard shard;
     private final Map<String, Will> due = new LinkedHashMap<>();
     private final Map<String, OfClient> byClient = new HashMap<>();
@@ -71,18 +71,19 @@ final class Wills {
         start(will);
     }
 
-    /** Runs a task when the client's due wills are in the log. */
+    /** Runs a task when the client's due wills are in the log. It replaces the waiting task of an earlier connection. */
     void afterWillsOf(String clientId, Runnable then) {
         OfClient client = byClient.get(clientId);
         if (client == null) {
             then.run();
         } else {
-            client.waiting.add(then);
+            client.waiting = then;
         }
     }
 
     private void start(Will will) {
         byClient.computeIfAbsent(will.message.getClientId(), unused -> new OfClient()).due++;
+        heapBytes += HeapSizes.of(will.message);
         Publishes.Target target = shard.publishes.target(will.message.getTopic(), will.intent);
         if (target == null) {
             finish(will, ReasonCodes.TOPIC_NAME_INVALID);
@@ -99,11 +100,12 @@ final class Wills {
             shard.cores.observer().dropped(MqttObserver.Drop.WILL_REFUSED, 1);
         }
         due.remove(will.intent.id);
+        heapBytes -= HeapSizes.of(will.message);
         commit(will, () -> {});
         OfClient client = Objects.requireNonNull(byClient.get(will.message.getClientId()));
         if (--client.due == 0) {
             byClient.remove(will.message.getClientId());
-            client.waiting.forEach(Runnable::run);
+            client.waiting.run();
         }
     }
 

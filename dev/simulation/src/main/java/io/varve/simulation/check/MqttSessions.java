@@ -138,7 +138,7 @@ final class MqttSessions {
 
     /** Whether a connection that has ended must have its will in the log, and does not. */
     private boolean lacksWill(MqttConnection ended) {
-        return ended.order > 0
+        return ended.isAccepted // A connection without a CONNACK may lose its will.
                 && ended.connect.hasWill()
                 && !ended.hasSentDisconnect
                 && (ended.isWillDue || ended.willDelayMillis() == 0)

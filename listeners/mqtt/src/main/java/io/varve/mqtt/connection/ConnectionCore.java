@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectionCore implements Device.Listener {
     private static final long CONNECT_SECONDS = 10;
     private static final long LOGIN_SECONDS = 30;
+    private static final long ATTACH_SECONDS = 45; // longer than the relay waits for an unreachable shard
     private static final long RETRY_NANOS = Turns.SECOND / 10;
 
     /** How long a socket stays open for the client to read the last packets. */
@@ -369,6 +370,15 @@ public final class ConnectionCore implements Device.Listener {
             throw new DeviceRefusal(
                     ReasonCodes.SERVER_UNAVAILABLE,
                     "the cluster was not ready for MQTT within " + LOGIN_SECONDS + " s: see varve cluster health");
+        }
+        // A client that has closed only its output still gets a prompt CONNACK.
+        if (state == State.ATTACHING && inputEnded && !paused && turns.reached(sinceNanos + Turns.SECOND)) {
+            refuse(new DeviceRefusal(0, "the client closed the connection before CONNACK"), Disconnect.CONNECTION_LOST);
+        }
+        if (state == State.ATTACHING && turns.reached(sinceNanos + ATTACH_SECONDS * Turns.SECOND)) {
+            throw new DeviceRefusal(
+                    ReasonCodes.SERVER_UNAVAILABLE,
+                    "the session was not ready within " + ATTACH_SECONDS + " s: see varve cluster health");
         }
         if (state == State.CONNECTED
                 && terms.keepAliveSeconds > 0
