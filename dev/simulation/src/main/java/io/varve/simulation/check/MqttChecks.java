@@ -16,6 +16,7 @@ import io.varve.pubsub.link.MqttStatus;
 import io.varve.pubsub.route.MqttRecords;
 import io.varve.record.BatchReader;
 import io.varve.record.LogRecord;
+import io.varve.record.Murmur2;
 import io.varve.simulation.check.MqttTruth.Logged;
 import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
@@ -29,6 +30,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 
 /**
  * Compares what devices send and receive with the committed records. It checks publishes (I48, I51) and windows (M10) itself, and passes the rest to
@@ -38,6 +40,7 @@ public final class MqttChecks implements MqttObserver {
     /** The name of the routed topic begins with this. */
     public static final String TOPIC = "mqtt";
 
+    private static final int INITIAL_PARTITIONS = 2;
     private static final String WILL = "will";
     private static final int BATCH_BYTES_MAX = 1 << 20;
 
@@ -147,7 +150,12 @@ public final class MqttChecks implements MqttObserver {
         List<Logged> copies = truth.copiesOf(message);
         if (!copies.isEmpty()) {
             truth.count("records appended again");
-            if (isWill || message.getQos() != 1) {
+            // The search of M8 cannot find a record that a trim has deleted.
+            boolean isHidden =
+                    (isWill || message.getQos() == 2) && copies.stream().allMatch(Logged::isTrimmed);
+            if (isHidden) {
+                truth.count("records appended again after a trim");
+            } else if (isWill || message.getQos() != 1) {
                 truth.fail(isWill ? "I50" : "I51", logged + " is already in the log as " + copies.get(0));
             }
         }
@@ -168,9 +176,23 @@ public final class MqttChecks implements MqttObserver {
         int number = Integer.parseInt(MqttTruth.idOf(message));
         int highest = lastMessages.merge(
                 new OrderedTopic(from, logged.partition().id, message.getTopic(), message.getQos()), number, Math::max);
-        if (isFirstCopy && highest > number) {
+        if (isFirstCopy && highest > number && !hasMoved(logged)) {
             truth.fail("M5", logged + " of " + from + " follows its later message " + highest);
         }
+    }
+
+    /** Whether added partitions have moved the record's key, which may break its order. */
+    private boolean hasMoved(Logged logged) {
+        byte[] key = logged.message().getTopic().getBytes(StandardCharsets.UTF_8);
+        int partitions = truth.evidence
+                .cluster
+                .committed()
+                .topic(logged.partition().id.topicId())
+                .map(topic -> topic.partitions().size())
+                .orElse(0);
+        return IntStream.rangeClosed(INITIAL_PARTITIONS, partitions)
+                .anyMatch(count ->
+                        Murmur2.partitionOf(key, count) != logged.partition().id.partition());
     }
 
     // ---- nodes
