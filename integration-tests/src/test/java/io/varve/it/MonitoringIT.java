@@ -11,7 +11,7 @@ import io.varve.it.load.Sensor;
 import io.varve.it.load.Shop;
 import io.varve.it.process.Commands;
 import io.varve.it.process.Daemon;
-import io.varve.it.process.Ports;
+import io.varve.proto.Ports;
 import io.varve.testkit.VarveCluster;
 import io.varve.testkit.VarveServer;
 import java.io.IOException;

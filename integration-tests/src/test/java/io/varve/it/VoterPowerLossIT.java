@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.varve.it.process.LoopDisk;
-import io.varve.it.process.Ports;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.MetadataCommand;
@@ -15,6 +14,7 @@ import io.varve.metadata.ratis.RaftIdentity;
 import io.varve.metadata.ratis.RaftSettings;
 import io.varve.metadata.ratis.RatisQuorum;
 import io.varve.metadata.ratis.VoterId;
+import io.varve.proto.Ports;
 import io.varve.proto.v1.ErrorReason;
 import java.io.IOException;
 import java.io.Reader;

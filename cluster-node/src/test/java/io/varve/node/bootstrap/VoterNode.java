@@ -6,26 +6,19 @@ import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.ConfigException;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.Ports;
 import io.varve.proto.Uuids;
 import io.varve.storage.file.RealFiles;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /** A node of which only the parts up to the metadata quorum run. */
 final class VoterNode implements AutoCloseable {
-
-    private static final int LOWEST_PORT = 29_900;
-    private static final int PORTS = 2_800;
-    private static final AtomicInteger NEXT_PORT = new AtomicInteger(new SplittableRandom().nextInt(PORTS));
 
     final NodeHealth health = new NodeHealth();
     final List<Throwable> fatal = new CopyOnWriteArrayList<>();
@@ -107,16 +100,8 @@ final class VoterNode implements AutoCloseable {
         return configs;
     }
 
-    /** Below those that the system gives to connections by itself: it stays free while a voter is down. None is given twice. */
     static int freePort() {
-        while (true) {
-            int port = LOWEST_PORT + NEXT_PORT.getAndIncrement() % PORTS;
-            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            } catch (IOException taken) {
-                // The next one.
-            }
-        }
+        return Ports.run(1);
     }
 
     static void format(NodeConfig config, InitialVoterSpec formation) throws StartFailure {

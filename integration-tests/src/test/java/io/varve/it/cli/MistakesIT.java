@@ -3,7 +3,7 @@ package io.varve.it.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.it.process.Ports;
+import io.varve.proto.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

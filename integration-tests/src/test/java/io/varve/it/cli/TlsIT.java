@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.it.process.NodeFiles;
 import io.varve.it.process.NodeProcess;
-import io.varve.it.process.Ports;
+import io.varve.proto.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -14,7 +14,7 @@ import io.varve.it.load.MixedGroups;
 import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.ClusterProcesses;
 import io.varve.it.process.OperatorCommand;
-import io.varve.it.process.Ports;
+import io.varve.proto.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

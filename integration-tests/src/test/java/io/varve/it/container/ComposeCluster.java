@@ -2,7 +2,7 @@
 package io.varve.it.container;
 
 import io.varve.client.VarveClient;
-import io.varve.it.process.Ports;
+import io.varve.proto.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.time.Duration;

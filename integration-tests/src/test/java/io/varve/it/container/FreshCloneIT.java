@@ -4,7 +4,7 @@ package io.varve.it.container;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.it.process.Commands;
-import io.varve.it.process.Ports;
+import io.varve.proto.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.varve.it.process.Commands;
 import io.varve.it.process.Daemon;
-import io.varve.it.process.Ports;
+import io.varve.proto.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import com.github.dockerjava.api.model.PortBinding;
 import com.github.dockerjava.api.model.Volume;
 import io.varve.client.NewTopic;
 import io.varve.client.VarveClient;
-import io.varve.it.process.Ports;
+import io.varve.proto.Ports;
 import io.varve.testcontainers.VarveContainer;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.varve.it.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.varve.it.process.Commands;
-import io.varve.it.process.Ports;
+import io.varve.proto.Ports;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

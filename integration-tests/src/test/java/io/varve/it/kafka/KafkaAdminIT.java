@@ -4,8 +4,8 @@ package io.varve.it.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.varve.it.process.Ports;
 import io.varve.it.process.RunningNode;
+import io.varve.proto.Ports;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

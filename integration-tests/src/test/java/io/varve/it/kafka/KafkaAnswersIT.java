@@ -3,9 +3,9 @@ package io.varve.it.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.it.process.Ports;
 import io.varve.it.process.RunningNode;
 import io.varve.kafka.fixture.TestConnection;
+import io.varve.proto.Ports;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -9,7 +9,7 @@ import io.varve.client.Start;
 import io.varve.client.VarveClient;
 import io.varve.it.process.ClusterProcesses;
 import io.varve.it.process.Commands;
-import io.varve.it.process.Ports;
+import io.varve.proto.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -8,9 +8,9 @@ import static io.varve.kafka.fixture.RecordRequests.listed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.client.NewTopic;
-import io.varve.it.process.Ports;
 import io.varve.it.process.RunningNode;
 import io.varve.kafka.fixture.TestConnection;
+import io.varve.proto.Ports;
 import java.io.IOException;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;

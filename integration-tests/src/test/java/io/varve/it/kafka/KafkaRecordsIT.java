@@ -12,9 +12,9 @@ import static io.varve.kafka.fixture.RecordRequests.sequenced;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.client.NewTopic;
-import io.varve.it.process.Ports;
 import io.varve.it.process.RunningNode;
 import io.varve.kafka.fixture.TestConnection;
+import io.varve.proto.Ports;
 import io.varve.record.BatchHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -11,7 +11,7 @@ import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.it.process.NodeFiles;
 import io.varve.it.process.NodeProcess;
-import io.varve.it.process.Ports;
+import io.varve.proto.Ports;
 import io.varve.proto.v1.AccessMode;
 import io.varve.proto.v1.ChangeRulesRequest;
 import io.varve.proto.v1.Operation;

@@ -9,23 +9,17 @@ import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.machine.World;
+import io.varve.proto.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A real voter in a temporary directory, for tests. */
 final class Voter implements AutoCloseable {
-
-    private static final int LOWEST_PORT = 27_000;
-    private static final int PORTS = 2_800;
-    private static final AtomicInteger NEXT_PORT = new AtomicInteger(new SplittableRandom().nextInt(PORTS));
 
     static final RaftIdentity IDENTITY = new RaftIdentity(World.uuid("cluster"), 1, World.uuid("dir1"));
 
@@ -55,16 +49,8 @@ final class Voter implements AutoCloseable {
         });
     }
 
-    /** Below those that the system gives to connections by itself: it stays free while a voter is down. None is given twice. */
     static int freePort() {
-        while (true) {
-            int port = LOWEST_PORT + NEXT_PORT.getAndIncrement() % PORTS;
-            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            } catch (IOException taken) {
-                // The next one.
-            }
-        }
+        return Ports.run(1);
     }
 
     static RaftSettings settings(Path directory, RaftIdentity identity, int port) {

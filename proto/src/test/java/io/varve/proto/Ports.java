@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.it.process;
+package io.varve.proto;
 
 import java.io.IOException;
 import java.net.InetAddress;
