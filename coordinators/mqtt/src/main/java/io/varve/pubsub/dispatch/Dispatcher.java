@@ -136,9 +136,7 @@ public final class Dispatcher {
                 offset = positions.lastStableOffset();
                 finish();
             } else if (offset > positions.logEndOffset()) {
-                fail(LinkResponse.newBuilder()
-                        .setStatus(LinkResponse.Status.STATUS_TRUNCATED)
-                        .setOffset(positions.lastStableOffset()));
+                failTruncated(positions);
             } else {
                 if (offset < positions.logStartOffset() && loaded == null) {
                     response.setDeletedOffsets(positions.logStartOffset() - offset);
@@ -153,7 +151,16 @@ public final class Dispatcher {
                                     ? 0
                                     : Math.max(0, cores.wallMillis() - page.lastTimestampMs));
                 }
-                if (isFull() || isAnswerable(positions)) {
+                if (request.getKind() == Kind.KIND_FETCH
+                        && offset == request.getPosition().getOffset()
+                        && isAnswerable(positions)) {
+                    // The record was stable once. After an empty answer, the shard would ask again without a pause.
+                    if (offset >= positions.highWatermark()) {
+                        failTruncated(positions);
+                    } else {
+                        fail(LinkResponse.newBuilder().setWhy("an open transaction precedes the record"));
+                    }
+                } else if (isFull() || isAnswerable(positions)) {
                     finish();
                 } else {
                     pages.load(partition, epoch, offset, this);
@@ -231,6 +238,12 @@ public final class Dispatcher {
             reads.remove(this);
             pages.cancel(partition, offset, this);
             responder.ok(response.setOffset(offset));
+        }
+
+        private void failTruncated(DataLogs.Positions positions) {
+            fail(LinkResponse.newBuilder()
+                    .setStatus(LinkResponse.Status.STATUS_TRUNCATED)
+                    .setOffset(positions.lastStableOffset()));
         }
 
         private void fail(LinkResponse.Builder failure) {
