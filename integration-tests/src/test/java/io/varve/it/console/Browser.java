@@ -18,6 +18,8 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
+import org.openqa.selenium.WebDriverException;
+import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
@@ -68,7 +70,7 @@ public final class Browser implements AutoCloseable {
     }
 
     /** Waits until an expression of JavaScript is true. */
-    void until(String condition) {
+    public void until(String condition) {
         await(condition)
                 .atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(500))
@@ -87,7 +89,7 @@ public final class Browser implements AutoCloseable {
         return this;
     }
 
-    /** Goes by the Tab key to the link or button with this text, or the field of this name. There is no mouse here. */
+    /** Goes by the Tab key to the link or button with this text, or the field of this name. */
     public Browser tabTo(String name) {
         sees("Varve");
         await("the focus on " + name)
@@ -101,7 +103,32 @@ public final class Browser implements AutoCloseable {
         return tabTo(name).type("\n");
     }
 
-    String focused() {
+    /** Clicks with the mouse on the link or button with this text, or the field of this name; in the dialog if one is open. */
+    public Browser click(String name) {
+        String find = """
+                const all = (document.querySelector('dialog[open]') ?? document)
+                  .querySelectorAll('a, button, input, select, option, summary, textarea');
+                return [...all].find(it => (it.name || it.textContent) === arguments[0] && !it.disabled)""";
+        await("a click on " + name)
+                .atMost(PATIENCE)
+                .pollInterval(Duration.ofMillis(50))
+                .ignoreExceptionsInstanceOf(WebDriverException.class) // An update moved or replaced the element.
+                .until(() -> {
+                    WebElement found = (WebElement) driver.executeScript(find, name);
+                    if (found != null) {
+                        found.click();
+                    }
+                    return found != null;
+                });
+        return this;
+    }
+
+    /** Sends a command of the Chrome DevTools Protocol. */
+    public Map<String, Object> cdp(String command, Map<String, Object> parameters) {
+        return driver.executeCdpCommand(command, parameters);
+    }
+
+    public String focused() {
         return script("const it = document.activeElement; return it.name || it.textContent");
     }
 
