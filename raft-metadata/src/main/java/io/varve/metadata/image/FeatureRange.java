@@ -31,8 +31,11 @@ public record FeatureRange(int min, int max) {
     /** From here on there are MQTT routes, ACLs for MQTT topics, the topic {@code __mqtt_state} and MQTT's peer messages. */
     public static final int MQTT = 7;
 
+    /** From here on the metadata marks slow nodes, and nodes use the peer messages that came with that release. */
+    public static final int SLOW_NODES = 8;
+
     /** What this software understands. */
-    public static final FeatureRange SUPPORTED = new FeatureRange(1, MQTT);
+    public static final FeatureRange SUPPORTED = new FeatureRange(1, SLOW_NODES);
 
     public boolean contains(int level) {
         return min <= level && level <= max;
