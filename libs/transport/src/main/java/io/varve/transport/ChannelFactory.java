@@ -3,7 +3,6 @@ package io.varve.transport;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
-import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -76,13 +75,17 @@ public final class ChannelFactory {
                 .withOption(
                         ChannelOption.CONNECT_TIMEOUT_MILLIS,
                         Math.toIntExact(settings.connectTimeout().toMillis()))
-                .withOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
+                .withOption(ChannelOption.ALLOCATOR, FrameAllocator.INSTANCE)
+                .withOption(ChannelOption.RECVBUF_ALLOCATOR, LargeFrames.reads())
                 .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
                 .build();
     }
 
     private Channel newSocket() {
         Channel socket = new ReflectiveChannelFactory<>(loops.socketType()).newChannel();
+        if (trust == null) {
+            socket.pipeline().addFirst(new DataFrameSplitter(false, LargeFrames.FRAME_BYTES), new LargeFrames());
+        }
         Revocations revocations = trust == null ? null : trust.revocations();
         if (revocations != null) {
             // gRPC adds its TLS handler later. It is there when the first bytes arrive.

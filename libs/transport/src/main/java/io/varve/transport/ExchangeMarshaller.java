@@ -59,7 +59,7 @@ final class ExchangeMarshaller implements MethodDescriptor.Marshaller<ExchangeFr
         } catch (IOException e) {
             throw new UncheckedIOException("could not write the message to an array of its computed size", e);
         }
-        return new GatherStream(header, out.getTotalBytesWritten(), frame.batches());
+        return new MessageStream(header, out.getTotalBytesWritten(), frame.batches()).shared();
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.varve.proto.Uuids;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -70,7 +71,7 @@ final class HeaderWriter {
             varint(Tags.delimited(field));
             varint(payload.readableBytes());
         }
-        return new MessageStream(bytes, size, payload);
+        return new MessageStream(bytes, size, List.of(payload));
     }
 
     private void varint(long value) {

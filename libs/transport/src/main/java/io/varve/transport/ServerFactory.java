@@ -7,8 +7,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
-import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.ChannelOption;
+import io.netty.handler.codec.http2.Http2CodecUtil;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -61,6 +61,9 @@ public final class ServerFactory {
                 .channelFactory(loops.serverSockets(socket.limit(), accepted -> {
                     connections.watch(accepted);
                     accepted.pipeline().addLast(certificate == null ? new PrefaceGuard() : new TlsGuard());
+                    if (certificate == null) {
+                        accepted.pipeline().addLast(new DataFrameSplitter(true, Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE));
+                    }
                 }));
         if (certificate != null) {
             builder.sslContext(certificate.forGrpc());
@@ -73,6 +76,7 @@ public final class ServerFactory {
     public Server create(SocketAddress address, ServiceRegistry services, PeerTls tls) {
         return builder(address)
                 .channelFactory(loops.plainServerSockets())
+                .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, LargeFrames.reads())
                 .protocolNegotiator(new PeerNegotiator(tls))
                 .intercept(new CertifiedNode())
                 .fallbackHandlerRegistry(services)
@@ -95,7 +99,7 @@ public final class ServerFactory {
                 .permitKeepAliveWithoutCalls(true)
                 .maxConnectionIdle(MAX_IDLE_MINUTES, TimeUnit.MINUTES)
                 .keepAliveTime(settings.keepAlive().toNanos(), TimeUnit.NANOSECONDS)
-                .withChildOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
+                .withChildOption(ChannelOption.ALLOCATOR, FrameAllocator.INSTANCE)
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, ChannelFactory.WATER_MARK);
     }
 

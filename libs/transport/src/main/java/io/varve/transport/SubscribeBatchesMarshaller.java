@@ -45,7 +45,8 @@ final class SubscribeBatchesMarshaller implements MethodDescriptor.Marshaller<Su
                 .int32(SubscribeResponse.LEADER_EPOCH_FIELD_NUMBER, message.leaderEpoch())
                 .int32(SubscribeResponse.THROTTLE_MS_FIELD_NUMBER, message.throttleMs())
                 .int64(SubscribeResponse.NEXT_OFFSET_FIELD_NUMBER, message.nextOffset())
-                .payload(SubscribeResponse.BATCHES_FIELD_NUMBER, message.batches());
+                .payload(SubscribeResponse.BATCHES_FIELD_NUMBER, message.batches())
+                .shared();
     }
 
     @Override

@@ -12,7 +12,8 @@
  *       release it, even when it throws. gRPC never drops a parsed message before that call.
  *   <li>Sending: the sender keeps its reference and releases it after {@code sendMessage} has returned or thrown.
  *       gRPC's stream of the message holds its own reference from {@code stream()} until {@code close()}, which gRPC
- *       always calls exactly once.
+ *       always calls exactly once. The connection retains a large Subscribe or Exchange payload until the socket has
+ *       accepted it, so the sender must not change its bytes afterwards.
  *   <li>A sender may send only while {@code call.isReady()}, because {@code sendMessage} then serializes the message
  *       immediately, on the calling thread. Before a client's stream is ready, gRPC may queue the message and use it
  *       after the sender has released its reference.

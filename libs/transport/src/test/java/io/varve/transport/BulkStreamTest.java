@@ -12,6 +12,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.AddCredit;
@@ -25,6 +26,9 @@ import io.varve.proto.v1.ProduceServiceGrpc;
 import io.varve.proto.v1.SubscribeRequest;
 import io.varve.proto.v1.SubscribeResponse;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -131,6 +135,39 @@ class BulkStreamTest {
             call.halfClose();
             assertThat(Status.fromThrowable(answers.end()).isOk()).isTrue();
         }
+        assertNothingOpen();
+    }
+
+    @Test
+    void shouldSendLargerFramesToAClientThatHasReceivedBulkData() throws Exception {
+        var service = Loopback.service(subscribe, (call, headers) -> new Loopback.Handler<>(call) {
+            @Override
+            public void onMessage(SubscribeRequest message) {
+                int frameBytes = Objects.requireNonNull(call.getAttributes().get(GrpcConnections.CHANNEL))
+                        .pipeline()
+                        .get(Http2ConnectionHandler.class)
+                        .encoder()
+                        .configuration()
+                        .frameSizePolicy()
+                        .maxFrameSize();
+                ByteBuf payload = randomPayload(new Random(7), LargeFrames.AFTER_BYTES);
+                call.sendMessage(new SubscribeBatches(frameBytes, null, checksum(payload), 0, 0, 1, 0, payload));
+                payload.release();
+            }
+        });
+        List<Integer> frameSizes = new ArrayList<>();
+        try (Loopback loopback = new Loopback(true, service)) {
+            var call = loopback.channel.newCall(subscribe, BulkMethods.callOptions());
+            Loopback.Answers<SubscribeBatches> answers = loopback.start(call);
+            for (int i = 0; i < 3; i++) {
+                call.sendMessage(credit(1));
+                SubscribeBatches answer = answers.next();
+                assertThat(checksum(answer.batches())).isEqualTo(answer.highWatermark());
+                frameSizes.add(answer.subscription());
+                answer.release();
+            }
+        }
+        assertThat(frameSizes).startsWith(16 << 10).endsWith(LargeFrames.FRAME_BYTES);
         assertNothingOpen();
     }
 
