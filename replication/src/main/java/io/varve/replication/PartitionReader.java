@@ -14,6 +14,7 @@ import io.varve.storage.PartitionLog;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -293,7 +294,9 @@ public final class PartitionReader {
         paused = true; // Set in advance, so that a resume that overtakes the refusal is not lost.
         readBegan = System.nanoTime();
         long from = position;
-        source.runtime().coldReads().execute(() -> {
+        BacklogReads backlog = source.runtime().backlog();
+        Executor threads = listener.isUrgent() ? source.runtime().coldReads() : backlog.threads();
+        threads.execute(() -> {
             ByteBuf batches = null;
             List<AbortedRange> aborted = List.of();
             Throwable failure = null;
@@ -302,7 +305,7 @@ public final class PartitionReader {
                 if (maxBytes > 0) {
                     int rebuilds = source.aborted().rebuilds();
                     batches = source.log()
-                            .read(from, maxBytes, visibleEnd, source.runtime().allocator());
+                            .read(from, maxBytes, visibleEnd, source.runtime().allocator(), backlog.cache());
                     if (ranges != null) {
                         long end = endOffsetOf(batches);
                         aborted = source.aborted().among(batches, from, end, ranges);

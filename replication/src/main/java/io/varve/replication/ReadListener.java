@@ -6,6 +6,11 @@ package io.varve.replication;
  * partition's loop. An implementation must only enqueue work: it must not block, throw or serialize a message.
  */
 public interface ReadListener {
+    /** Returns whether the node itself waits for this reader, whose file reads must then not queue behind those of consumers. */
+    default boolean isUrgent() {
+        return false;
+    }
+
     /**
      * Returns how many bytes the reader may read now. It gets at least one batch for any positive number, and after 0 it pauses until
      * {@link PartitionReader#resume}. Called directly before each read, on the thread that reads.

@@ -13,8 +13,10 @@ import io.varve.storage.LogSettings;
 import io.varve.storage.testkit.SimFs;
 import java.time.Duration;
 import java.util.List;
+import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 
 class PartitionReaderTest {
@@ -76,6 +78,41 @@ class PartitionReaderTest {
             CollectingReader reader = read(partition, 0, MUCH, WINDOW);
             get(append(partition, TestBatches.of(2)));
             await().until(() -> reader.nextOffset() == 4);
+        }
+    }
+
+    @Test
+    void shouldLeadAppendAndLoadWhileTheReadsOfConsumersAreQueued() {
+        try (ReplicaHouse house = new ReplicaHouse(0)) {
+            Queue<Runnable> queued = new ConcurrentLinkedQueue<>();
+            house.backlogGate = queued::add;
+            Partition partition = house.lead(0, 1);
+            get(append(partition, TestBatches.of(2)));
+            CollectingReader consumer = read(partition, 0, MUCH, WINDOW);
+            await().until(() -> queued.size() == 1);
+
+            assertThat(get(append(house.lead(1, 1), TestBatches.of(2)))).isInstanceOf(AppendResult.Appended.class);
+            CompletableFuture<Long> loaded = new CompletableFuture<>();
+            partition.read(new ReadRequest(0, 0, MUCH, WINDOW), new ReadListener() {
+                @Override
+                public boolean isUrgent() {
+                    return true;
+                }
+
+                @Override
+                public void onDelivery(Delivery delivery) {
+                    delivery.batches().release();
+                    loaded.complete(delivery.nextOffset());
+                }
+
+                @Override
+                public void onEnd(RejectReason reason, String message) {}
+            });
+            assertThat(get(loaded)).isEqualTo(2);
+
+            assertThat(consumer.batches()).isZero();
+            queued.remove().run();
+            await().until(() -> consumer.nextOffset() == 2);
         }
     }
 

@@ -17,6 +17,7 @@ import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.ProducerSnapshot;
+import io.varve.storage.ReadCache;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,6 +57,7 @@ final class ReplicaHouse implements AutoCloseable {
     private final Queue<Runnable> held = new ConcurrentLinkedQueue<>();
     private final DataDirectory directory;
     private volatile Executor ioGate = io; // volatile: set by the test, read by loops
+    volatile Executor backlogGate = cold; // volatile: set by the test, read by loops
 
     ReplicaHouse(long tailCacheBytes) {
         this(new SimFs(1), tailCacheBytes, LogSettings.DEFAULT.withSegmentSizeBytes(64 << 10), LoopClock.SYSTEM);
@@ -108,7 +110,10 @@ final class ReplicaHouse implements AutoCloseable {
                             events.add(partition.name() + " failed: " + cause.getMessage());
                         }
                     },
-                    SOLE);
+                    SOLE,
+                    PeerPort.NONE,
+                    ReplicaProbe.NONE,
+                    new BacklogReads(task -> backlogGate.execute(task), ReadCache.NONE));
             Partition partition = Partition.open(
                     "t-" + number,
                     new ReplicaSettings(

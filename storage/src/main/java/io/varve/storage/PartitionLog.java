@@ -137,7 +137,17 @@ public interface PartitionLog {
      * @throws LogException OUT_OF_RANGE if {@code offset} is below {@link #logStartOffset()} or above
      *     {@link #writtenEndOffset()}; otherwise DAMAGED, IO or CLOSED
      */
-    ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator) throws LogException;
+    default ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator)
+            throws LogException {
+        return read(offset, maxBytes, endOffsetExclusive, allocator, ReadCache.NONE);
+    }
+
+    /**
+     * Reads in the same way, but shares verified batches with other readers through {@code cache}. It may return fewer batches than would
+     * fit, and the caller must not change their bytes.
+     */
+    ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator, ReadCache cache)
+            throws LogException;
 
     /**
      * Returns the first record between the log start offset and {@code endOffset} whose timestamp is

@@ -67,6 +67,11 @@ public final class PartitionCoordinatorLog implements CoordinatorLog {
         CompletableFuture<PartitionReader> reader = new CompletableFuture<>();
         reader.complete(partition.read(new ReadRequest(start, epoch, Long.MAX_VALUE, windowBytes), new ReadListener() {
             @Override
+            public boolean isUrgent() {
+                return true;
+            }
+
+            @Override
             public void onDelivery(Delivery delivery) {
                 ByteBuf batches = delivery.batches();
                 int size = batches.readableBytes();

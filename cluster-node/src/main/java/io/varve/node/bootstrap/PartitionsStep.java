@@ -17,6 +17,7 @@ import io.varve.replication.NodeFacts;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
+import io.varve.replication.ReplicaProbe;
 import io.varve.replication.port.Resignation;
 import io.varve.storage.LogId;
 import java.util.List;
@@ -102,7 +103,9 @@ final class PartitionsStep implements NodeStep {
                 PooledByteBufAllocator.DEFAULT,
                 new News(resignations, coordinators),
                 new Facts(),
-                push.push());
+                push.push(),
+                ReplicaProbe.NONE,
+                base.threads().backlogReads());
         NodePartitions made = new NodePartitions(
                 base.config().identity().id(),
                 base.data().directory(),

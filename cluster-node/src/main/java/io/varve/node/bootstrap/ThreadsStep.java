@@ -5,7 +5,9 @@ import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.push.NetworkLoop;
+import io.varve.replication.BacklogReads;
 import io.varve.replication.LoopGroup;
+import io.varve.storage.ReadCache;
 import io.varve.transport.EventLoops;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
@@ -24,9 +26,11 @@ final class ThreadsStep implements NodeStep {
     private static final long HEAP_PER_CODEC_THREAD = 96L << 20;
 
     private final NodeConfig config;
+    private final ReadCache readCache;
     private @Nullable LoopGroup loops;
     private @Nullable EventLoops network;
     private @Nullable ExecutorService coldReads;
+    private @Nullable ExecutorService backlogReads;
     private @Nullable ExecutorService calls;
     private @Nullable ExecutorService codecs;
     private @Nullable ExecutorService voterNotes;
@@ -36,6 +40,7 @@ final class ThreadsStep implements NodeStep {
     /** @param tasks hears how everything goes that is done again and again */
     ThreadsStep(NodeConfig config, TaskWatch tasks) {
         this.config = config;
+        this.readCache = new ReadCache(config.memory().readCacheBytes());
         this.tasks = tasks;
     }
 
@@ -51,6 +56,7 @@ final class ThreadsStep implements NodeStep {
         loops = new LoopGroup(
                 config.threads().partitionLoops(), config.memory().tailCacheBytes(), NetworkLoop.factory(carrying));
         coldReads = ThreadPools.fixed("cold-read", config.threads().coldReads());
+        backlogReads = ThreadPools.fixed("backlog-read", config.threads().coldReads());
         calls = ThreadPools.fixed("call", 2 * config.threads().network());
         codecs = ThreadPools.fixed("codec", codecThreads());
         voterNotes = ThreadPools.fixed("voter-note", VOTER_NOTES);
@@ -78,6 +84,10 @@ final class ThreadsStep implements NodeStep {
 
     ExecutorService coldReads() {
         return Objects.requireNonNull(coldReads);
+    }
+
+    BacklogReads backlogReads() {
+        return new BacklogReads(Objects.requireNonNull(backlogReads), readCache);
     }
 
     /** Runs unary calls and frames their answers. */
@@ -109,5 +119,7 @@ final class ThreadsStep implements NodeStep {
         network().close();
         loops().close();
         ThreadPools.stop("cold-read", coldReads());
+        ThreadPools.stop("backlog-read", Objects.requireNonNull(backlogReads));
+        readCache.close();
     }
 }

@@ -170,7 +170,8 @@ final class SettingKeys {
             256,
             "threads",
             "The number of threads that read records from disk when they are not in the tail cache. Raise"
-                    + " it when many consumers are far behind.");
+                    + " it when many consumers are far behind. Consumers have this many threads, and replication"
+                    + " has as many of its own.");
     static final SettingKey<Integer> PARTITION_LOOPS = whole(
                     "partition.loops",
                     cores(),
@@ -213,6 +214,13 @@ final class SettingKeys {
             "The direct memory that caches the newest batches of all partitions, so that consumers near"
                     + " the end of a log are served without file reads. Raise it when consumers that lag only a"
                     + " little miss the cache.");
+    static final SettingKey<Long> READ_CACHE = bytes(
+            "read.cache.bytes",
+            16 * MIB,
+            0,
+            64 * GIB,
+            "The direct memory that caches batches read from files, so that consumers of the same backlog share"
+                    + " one read. Raise it when several groups read the same old records at once; 0 turns it off.");
     static final SettingKey<Long> MAX_BATCH = bytes(
             "max.batch.bytes",
             8 * MIB,
@@ -411,6 +419,7 @@ final class SettingKeys {
             CHUNK_BUDGET,
             READ_BUDGET,
             TAIL_CACHE,
+            READ_CACHE,
             MAX_BATCH,
             DISK_SOFT,
             DISK_HARD,

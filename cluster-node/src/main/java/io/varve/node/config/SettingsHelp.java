@@ -126,7 +126,11 @@ public final class SettingsHelp {
                             .toList()),
             new Section(
                     "Memory",
-                    List.of(of(SettingKeys.CHUNK_BUDGET), of(SettingKeys.READ_BUDGET), of(SettingKeys.TAIL_CACHE))),
+                    List.of(
+                            of(SettingKeys.CHUNK_BUDGET),
+                            of(SettingKeys.READ_BUDGET),
+                            of(SettingKeys.TAIL_CACHE),
+                            of(SettingKeys.READ_CACHE))),
             new Section(
                     "Threads",
                     List.of(

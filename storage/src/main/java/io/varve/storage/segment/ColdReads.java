@@ -8,6 +8,7 @@ import io.varve.record.BatchHeader;
 import io.varve.storage.BatchVisitor;
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
+import io.varve.storage.ReadCache;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,9 +21,12 @@ import java.nio.ByteBuffer;
  */
 final class ColdReads {
     private static final int ATTEMPTS = 3;
+    /** A read proceeds in steps of at least this size. */
+    private static final int STEP_BYTES = 128 << 10;
 
     private final LogState state;
     private final BatchFinder finder;
+    private final ReadSharing sharing = new ReadSharing();
 
     ColdReads(LogState state, LogWriter writer) {
         this.state = state;
@@ -38,11 +42,12 @@ final class ColdReads {
         T read(Segment segment, StoreFile file) throws IOException;
     }
 
-    ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator) throws LogException {
+    ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator, ReadCache cache)
+            throws LogException {
         for (int attempt = 1; ; attempt++) {
             int cuts = state.offsets.cuts();
             try {
-                return readOnce(offset, maxBytes, endOffsetExclusive, allocator);
+                return readOnce(offset, maxBytes, endOffsetExclusive, allocator, cache);
             } catch (LogException e) {
                 boolean overtaken = state.offsets.cuts() != cuts || (cuts & 1) == 1;
                 boolean mayPass = e.kind() == Kind.DAMAGED || e.kind() == Kind.IO;
@@ -53,9 +58,11 @@ final class ColdReads {
         }
     }
 
-    private ByteBuf readOnce(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator)
+    private ByteBuf readOnce(
+            long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator, ReadCache cache)
             throws LogException {
         state.health.requireServed();
+        int cuts = state.offsets.cuts();
         long written = state.offsets.writtenEnd(); // before the segments: they are published first
         long end = Math.min(endOffsetExclusive, written);
         if (offset < state.offsets.start() || offset > written) {
@@ -68,8 +75,26 @@ final class ColdReads {
             return Unpooled.EMPTY_BUFFER;
         }
         return in(segmentOf(offset), (segment, file) -> {
-            HeaderWalk walk = finder.find(segment, file, offset);
-            return batches(segment, file, walk, maxBytes, end, allocator);
+            if (cache.budgetBytes() == 0 || (cuts & 1) == 1) {
+                return batches(segment, file, finder.find(segment, file, offset), maxBytes, end, allocator);
+            }
+            var source = new ReadSharing.Source(segment, cuts);
+            sharing.begin(offset);
+            try {
+                ByteBuf cached = cache.read(source, offset, maxBytes, end, allocator);
+                if (cached != null) {
+                    sharing.foundSecondReader();
+                    return cached;
+                }
+                HeaderWalk walk = finder.find(segment, file, offset);
+                ByteBuf verified = batches(segment, file, walk, maxBytes, end, allocator); // P34
+                if (sharing.recordRead(segment, walk.position(), cache.budgetBytes())) {
+                    cache.add(source, verified);
+                }
+                return verified;
+            } finally {
+                sharing.end(offset);
+            }
         });
     }
 
@@ -82,13 +107,15 @@ final class ColdReads {
         ByteBuf buffer = allocator.directBuffer(wanted, wanted);
         try {
             ByteBuffer bytes = buffer.nioBuffer(0, wanted);
-            int read = file.read(bytes, position);
-            bytes.position(0).limit(read);
+            int read = extend(file, position, bytes.limit(0), firstSize, wanted);
             EpochChain chain = state.chain();
             long offset = from.offset();
             int at = 0;
             while (at + BatchHeader.SIZE_BYTES <= read) {
                 long size = (long) bytes.getInt(at + BatchHeader.LENGTH_AT) + BatchHeader.PREFIX_BYTES;
+                if (size <= wanted - at) {
+                    read = extend(file, position, bytes, at + size, wanted);
+                }
                 if (at > 0 && size > read - at) {
                     break; // the rest of it did not fit, or its length is wrong: the next read tells
                 }
@@ -107,6 +134,22 @@ final class ColdReads {
         } finally {
             buffer.release();
         }
+    }
+
+    /**
+     * Reads on from the buffer's limit until it has the batch that ends at {@code batchEnd} and the next header, and returns the new limit. A
+     * large batch that does not fit is thus never read, and each checksum is computed while its batch is in the processor's cache.
+     */
+    private static int extend(StoreFile file, long position, ByteBuffer bytes, long batchEnd, int wanted)
+            throws IOException {
+        int read = bytes.limit();
+        long needed = Math.min(wanted, batchEnd + BatchHeader.SIZE_BYTES);
+        if (needed > read) {
+            bytes.limit((int) Math.min(wanted, Math.max(needed, (long) read + STEP_BYTES)));
+            read += file.read(bytes.slice(read, bytes.limit() - read), position + read);
+            bytes.limit(read);
+        }
+        return read;
     }
 
     /** Shows every batch header that ends above {@code fromOffset}, and at or below {@code endOffset}. */

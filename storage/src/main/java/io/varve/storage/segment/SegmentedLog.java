@@ -17,6 +17,7 @@ import io.varve.storage.LogListener;
 import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.ProducerSnapshot;
+import io.varve.storage.ReadCache;
 import io.varve.storage.TimestampOffset;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -218,9 +219,9 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
-    public ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator)
+    public ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator, ReadCache cache)
             throws LogException {
-        return reads.read(offset, maxBytes, endOffsetExclusive, allocator);
+        return reads.read(offset, maxBytes, endOffsetExclusive, allocator, cache);
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.varve.record.BatchReader;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
 import io.varve.storage.LogException;
+import io.varve.storage.ReadCache;
 import io.varve.storage.TimestampOffset;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
@@ -82,7 +83,8 @@ final class TimeLookup {
 
     private @Nullable TimestampOffset findInBatch(HeaderWalk walk, long newest, long timestamp, long start, long end)
             throws LogException {
-        ByteBuf batch = reads.read(Math.max(start, walk.offset()), 1, Long.MAX_VALUE, UnpooledByteBufAllocator.DEFAULT);
+        ByteBuf batch = reads.read(
+                Math.max(start, walk.offset()), 1, Long.MAX_VALUE, UnpooledByteBufAllocator.DEFAULT, ReadCache.NONE);
         try {
             ByteBuffer bytes = batch.nioBuffer();
             int epoch = walk.leaderEpoch();

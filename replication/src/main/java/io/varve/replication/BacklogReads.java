@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.replication;
+
+import io.varve.storage.ReadCache;
+import java.util.concurrent.Executor;
+
+/**
+ * What the consumers that are behind the tail cache share on a node. <i>Thread-safe.</i>
+ *
+ * @param threads run their file reads, of which thousands can be queued; nothing that a producer waits for may run here
+ */
+public record BacklogReads(Executor threads, ReadCache cache) {}
