@@ -27,18 +27,31 @@ public final class ReadCache implements AutoCloseable {
 
     private record Run(Object source, long baseOffset, long endOffset, ByteBuf batches) {}
 
-    private final long budgetBytes;
+    private final long budgetBytesMax;
+    private volatile long budgetBytes; // volatile: written under the lock, read without it
     // Guarded by this.
     private final Map<Object, NavigableMap<Long, Run>> runs = new HashMap<>();
     private final Queue<Run> byAge = new ArrayDeque<>();
     private long sizeBytes;
 
     public ReadCache(long budgetBytes) {
+        this.budgetBytesMax = budgetBytes;
         this.budgetBytes = budgetBytes;
     }
 
     public long budgetBytes() {
         return budgetBytes;
+    }
+
+    /** Sets the budget to the memory that is available now, up to the initial budget, and evicts what exceeds it. */
+    public void limit(long availableBytes) {
+        long next = Math.max(0, Math.min(budgetBytesMax, availableBytes));
+        if (next != budgetBytes) {
+            synchronized (this) {
+                budgetBytes = next;
+                evictTo(next);
+            }
+        }
     }
 
     /**

@@ -88,6 +88,15 @@ class ReadCacheTest {
     }
 
     @Test
+    void shouldGiveItsMemoryBackWhenItIsLimited() throws Exception {
+        append("value");
+        readTwice();
+        cache.limit(0);
+        assertThat(read(0)).contains("value");
+        assertThat(memory.metric().usedDirectMemory()).isZero();
+    }
+
+    @Test
     void shouldKeepNothingForALoneReader() throws Exception {
         for (int offset = 0; offset < 10; offset++) {
             append("value");

@@ -2,6 +2,7 @@
 package io.varve.broker.data;
 
 import io.varve.broker.security.Caller;
+import io.varve.storage.ReadCache;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -94,12 +95,19 @@ public final class MemoryBudget {
     private long lastQueuedNanos = System.nanoTime() - EXHAUSTED_NANOS;
     private long loggedNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
     private boolean isWatched;
+    private ReadCache borrower = ReadCache.NONE;
 
     MemoryBudget(Kind kind, long limitBytes, DataResources resources) {
         this.kind = kind;
         this.limitBytes = limitBytes;
         this.softBytes = (long) (limitBytes * kind.softFraction);
         this.resources = resources;
+    }
+
+    /** Limits a cache to the bytes that no account holds, so that both together stay within this budget. */
+    public synchronized void lendTo(ReadCache cache) {
+        borrower = cache;
+        cache.limit(limitBytes - usedBytes);
     }
 
     public Kind kind() {
@@ -240,6 +248,7 @@ public final class MemoryBudget {
             synchronized (MemoryBudget.this) {
                 heldBytes += bytes;
                 usedBytes += bytes;
+                borrower.limit(limitBytes - usedBytes);
             }
         }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.varve.broker.security.Caller;
+import io.varve.storage.ReadCache;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,18 @@ class MemoryBudgetTest {
                 budget.open(() -> Caller.cluster().during("", name, Duration.ZERO), () -> woken.add(name));
         account.charge(heldBytes);
         return account;
+    }
+
+    @Test
+    void shouldLendACacheOnlyWhatNoAccountHolds() {
+        ReadCache cache = new ReadCache(25);
+        budget.lendTo(cache);
+        MemoryBudget.Account account = account("reader", 90);
+        assertThat(cache.budgetBytes()).isEqualTo(10);
+        account.charge(20);
+        assertThat(cache.budgetBytes()).isZero();
+        account.release(110);
+        assertThat(cache.budgetBytes()).isEqualTo(25);
     }
 
     @Test

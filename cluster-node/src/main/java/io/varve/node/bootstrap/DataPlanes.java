@@ -6,6 +6,7 @@ import io.varve.broker.data.DataLimits;
 import io.varve.broker.data.DataMetrics;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.DataResources;
+import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.data.ProducerIds;
 import io.varve.node.config.MemoryConfig;
@@ -41,6 +42,7 @@ final class DataPlanes {
                 new DataLimits(memory.maxBatchBytes(), memory.chunkBudgetBytes(), memory.readBudgetBytes()),
                 new DataMetrics(metrics.times(), new RefusedBatchMetrics(metrics.registry())),
                 transactions.transactions().admissions());
+        plane.budget(MemoryBudget.Kind.READ).lendTo(threads.backlogReads().cache());
         metrics.collect(new BudgetMetrics(plane.budgets()));
         base.peers().listener().add(ForwardGrpcService.of(plane));
         base.peers().listener().add(ForwardGrpcService.ofConditionalAppends(plane));

@@ -38,14 +38,11 @@ final class MemoryCheck {
     }
 
     static Optional<String> complaint(MemoryConfig memory, long direct) {
-        long budgets = memory.chunkBudgetBytes()
-                + memory.readBudgetBytes()
-                + memory.tailCacheBytes()
-                + memory.readCacheBytes();
+        long budgets = memory.chunkBudgetBytes() + memory.readBudgetBytes() + memory.tailCacheBytes();
         return budgets <= direct
                 ? Optional.empty()
                 : Optional.of(
-                        ("chunk.budget.bytes, read.budget.bytes, read.cache.bytes and tail.cache.bytes add up to %d MiB, but the node has %d MiB of direct memory"
+                        ("chunk.budget.bytes, read.budget.bytes and tail.cache.bytes add up to %d MiB, but the node has %d MiB of direct memory"
                                         + " and can run out of it: lower them, or raise -XX:MaxDirectMemorySize")
                                 .formatted(budgets >> 20, direct >> 20));
     }

@@ -24,6 +24,8 @@ final class ThreadsStep implements NodeStep {
 
     /** A recompression holds up to 16 MiB of records about three times, and must leave half of the heap to others. */
     private static final long HEAP_PER_CODEC_THREAD = 96L << 20;
+    /** The read cache may borrow a quarter of the read budget. A node without a tail cache caches nothing. */
+    private static final int READ_BUDGET_PER_CACHE = 4;
 
     private final NodeConfig config;
     private final ReadCache readCache;
@@ -40,7 +42,8 @@ final class ThreadsStep implements NodeStep {
     /** @param tasks hears how everything goes that is done again and again */
     ThreadsStep(NodeConfig config, TaskWatch tasks) {
         this.config = config;
-        this.readCache = new ReadCache(config.memory().readCacheBytes());
+        this.readCache = new ReadCache(
+                Math.min(config.memory().tailCacheBytes(), config.memory().readBudgetBytes() / READ_BUDGET_PER_CACHE));
         this.tasks = tasks;
     }
 

@@ -101,7 +101,6 @@ public final class ConfigReader {
                 values.take(SettingKeys.CHUNK_BUDGET),
                 values.take(SettingKeys.READ_BUDGET),
                 values.take(SettingKeys.TAIL_CACHE),
-                values.take(SettingKeys.READ_CACHE),
                 Math.toIntExact(values.take(SettingKeys.MAX_BATCH)),
                 values.take(SettingKeys.QUEUE_PENDING));
         if (memory.maxBatchBytes() > memory.chunkBudgetBytes()) {

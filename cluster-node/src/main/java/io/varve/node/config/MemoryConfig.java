@@ -7,14 +7,8 @@ package io.varve.node.config;
  * @param chunkBudgetBytes batches received and not yet acknowledged
  * @param readBudgetBytes batches read and not yet taken by a socket
  * @param tailCacheBytes the newest batches of all partitions, kept for readers at the tail
- * @param readCacheBytes batches that were read from files, kept for other readers of the same data
  * @param maxBatchBytes the largest batch that any topic may allow
  * @param queuePendingBytes the heap for the unfinished records of queues
  */
 public record MemoryConfig(
-        long chunkBudgetBytes,
-        long readBudgetBytes,
-        long tailCacheBytes,
-        long readCacheBytes,
-        int maxBatchBytes,
-        long queuePendingBytes) {}
+        long chunkBudgetBytes, long readBudgetBytes, long tailCacheBytes, int maxBatchBytes, long queuePendingBytes) {}

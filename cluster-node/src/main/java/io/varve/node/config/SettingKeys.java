@@ -205,7 +205,8 @@ final class SettingKeys {
             MIB,
             64 * GIB,
             "The direct memory for batches that were read for consumers and are not yet sent. When it is"
-                    + " used up, further reads wait. Raise it for many consumers that read at once.");
+                    + " used up, further reads wait. Raise it for many consumers that read at once."
+                    + " While it is unused, a quarter of it caches file reads that consumers share.");
     static final SettingKey<Long> TAIL_CACHE = bytes(
             "tail.cache.bytes",
             64 * MIB,
@@ -214,13 +215,6 @@ final class SettingKeys {
             "The direct memory that caches the newest batches of all partitions, so that consumers near"
                     + " the end of a log are served without file reads. Raise it when consumers that lag only a"
                     + " little miss the cache.");
-    static final SettingKey<Long> READ_CACHE = bytes(
-            "read.cache.bytes",
-            16 * MIB,
-            0,
-            64 * GIB,
-            "The direct memory that caches batches read from files, so that consumers of the same backlog share"
-                    + " one read. Raise it when several groups read the same old records at once; 0 turns it off.");
     static final SettingKey<Long> MAX_BATCH = bytes(
             "max.batch.bytes",
             8 * MIB,
@@ -419,7 +413,6 @@ final class SettingKeys {
             CHUNK_BUDGET,
             READ_BUDGET,
             TAIL_CACHE,
-            READ_CACHE,
             MAX_BATCH,
             DISK_SOFT,
             DISK_HARD,

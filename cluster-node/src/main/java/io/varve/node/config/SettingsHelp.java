@@ -126,11 +126,7 @@ public final class SettingsHelp {
                             .toList()),
             new Section(
                     "Memory",
-                    List.of(
-                            of(SettingKeys.CHUNK_BUDGET),
-                            of(SettingKeys.READ_BUDGET),
-                            of(SettingKeys.TAIL_CACHE),
-                            of(SettingKeys.READ_CACHE))),
+                    List.of(of(SettingKeys.CHUNK_BUDGET), of(SettingKeys.READ_BUDGET), of(SettingKeys.TAIL_CACHE))),
             new Section(
                     "Threads",
                     List.of(

@@ -9,10 +9,10 @@ import org.junit.jupiter.api.Test;
 class MemoryCheckTest {
     @Test
     void shouldWarnOfBudgetsThatExceedTheDirectMemory() {
-        MemoryConfig defaults = new MemoryConfig(64 << 20, 64 << 20, 64 << 20, 16 << 20, 8 << 20, 64 << 20);
+        MemoryConfig defaults = new MemoryConfig(64 << 20, 64 << 20, 64 << 20, 8 << 20, 64 << 20);
 
         assertThat(MemoryCheck.complaint(defaults, 256 << 20)).isEmpty();
-        assertThat(MemoryCheck.complaint(defaults, 128 << 20).orElseThrow()).contains("208 MiB", "128 MiB");
+        assertThat(MemoryCheck.complaint(defaults, 128 << 20).orElseThrow()).contains("192 MiB", "128 MiB");
     }
 
     private static final long MIB = 1 << 20;

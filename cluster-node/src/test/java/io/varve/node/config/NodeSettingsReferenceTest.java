@@ -62,7 +62,7 @@ class NodeSettingsReferenceTest {
             | Path | A relative path starts at the working directory. `~` and `$VARIABLE` are expanded. |
             | List | A YAML list, or one string with commas between the elements, as in an environment variable. |
 
-            `chunk.budget.bytes`, `read.budget.bytes`, `read.cache.bytes` and `tail.cache.bytes` together must fit into the JVM's direct memory
+            `chunk.budget.bytes`, `read.budget.bytes` and `tail.cache.bytes` together must fit into the JVM's direct memory
             (`-XX:MaxDirectMemorySize`). The node logs a warning at start-up if they do not.
             """;
 

@@ -166,15 +166,7 @@ class DamagedFilesIT {
 
     @Test
     void shouldServeOtherCopyWhenReaderMeetsRot() throws IOException {
-        start(Map.of(
-                "topic.default.segment.bytes",
-                65_536,
-                "scrub.bytes.per.second",
-                0,
-                "tail.cache.bytes",
-                0,
-                "read.cache.bytes",
-                0));
+        start(Map.of("topic.default.segment.bytes", 65_536, "scrub.bytes.per.second", 0, "tail.cache.bytes", 0));
         TopicPartition partition = cluster.load().partitions().get(0);
         int before = leader(partition);
         flip(files(before, partition, ".log").get(0), 5000);

@@ -36,8 +36,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One consumer's stream. Readers leave deliveries in its mailbox, and it sends them as far as the client reads. gRPC copies a message when
- * it frames it, so sent bytes stay charged until gRPC has written all of them. <i>Confined to the stream's event loop.</i>
+ * One consumer's stream. Readers leave deliveries in its mailbox, and it sends them as far as the client reads. gRPC copies or retains a
+ * message when it frames it, so sent bytes stay charged until gRPC has written all of them. <i>Confined to the stream's event loop.</i>
  */
 final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatches, SubscribeStream.Outgoing> {
     private static final int SUBSCRIPTIONS_MAX = 10_000;

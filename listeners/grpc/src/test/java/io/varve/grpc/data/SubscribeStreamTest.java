@@ -186,10 +186,11 @@ class SubscribeStreamTest {
                 end = endOffset(healthy.next());
                 most = Math.max(most, counted.metric().usedDirectMemory());
             }
-            // a window, the batch that overshoots it, and what is being sent, for each of both
-            assertThat(most).isLessThan(2 * (2L << 20) + (2L << 20));
+            // Each has a window and the batch that overshoots it, and gRPC retains up to two deliveries of each.
+            assertThat(most).isLessThan(2 * (4L << 20) + (2L << 20));
             healthy.call.halfClose();
             await().until(() -> server.services.openStreams() == 0);
+            deaf.call.cancel("gRPC holds what precedes the status until the client reads or leaves", null);
             await().until(() -> counted.metric().usedDirectMemory() == 0);
         }
     }
@@ -216,7 +217,7 @@ class SubscribeStreamTest {
         }
     }
 
-    /** What gRPC has framed is a copy that no reader's window covers. */
+    /** No reader's window covers what gRPC has framed. */
     @Test
     void shouldChargeWhatGrpcHoldsAndDisconnectItsClientsWhenAnotherWaits() {
         TestDataPlane.Setup setup = new TestDataPlane.Setup();
