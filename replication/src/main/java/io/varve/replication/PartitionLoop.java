@@ -24,7 +24,7 @@ public final class PartitionLoop implements AutoCloseable {
     static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /** A tick visits all that wait. With more than this ticks are rarer, or waiting would take the time that ends it. */
-    private static final int MEMBERS_PER_TICK = 100;
+    private static final int MEMBERS_PER_TICK = 20;
 
     private static final long LONGEST_TICK_NANOS = 10 * TICK_NANOS;
 

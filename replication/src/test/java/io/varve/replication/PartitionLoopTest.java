@@ -24,7 +24,7 @@ class PartitionLoopTest {
     private long now;
 
     @ParameterizedTest
-    @CsvSource({"1, 10", "99, 10", "450, 50", "6000, 100"})
+    @CsvSource({"1, 10", "19, 10", "90, 50", "6000, 100"})
     void shouldTickMoreRarelyTheMoreWait(int waiting, long millis) {
         for (int i = 0; i < waiting; i++) {
             loop.wantsTicks(new Waiting());

@@ -16,6 +16,9 @@ public final class LogTail {
     private @Nullable Chunk[] ring = NO_CHUNKS; // of thousands of logs few have any
     private int head;
     private int count;
+
+    /** The end of the newest chunk. Every turn asks for this offset, and the field spares it the cache misses of the chunks. */
+    private long endOffset;
     /** Places in the cache's order of additions whose chunk was removed otherwise; they are used up before a chunk goes. */
     private int spentAdditions;
 
@@ -25,7 +28,7 @@ public final class LogTail {
 
     /** Retains and keeps {@code chunk}; one that does not follow the newest replaces all. */
     public void add(Chunk chunk) {
-        if (count > 0 && at(count - 1).endOffset() != chunk.baseOffset()) {
+        if (count > 0 && endOffset != chunk.baseOffset()) {
             clear();
         }
         if (count == ring.length) {
@@ -33,12 +36,20 @@ public final class LogTail {
         }
         ring[index(count)] = chunk.retain();
         count++;
+        endOffset = chunk.endOffset();
         cache.added(this, chunk.sizeBytes());
     }
 
     /** The chunk that holds {@code offset}, or null. Borrowed: retain it to keep it beyond this turn of the loop. */
     public @Nullable Chunk find(long offset) {
-        if (count == 0 || offset < at(0).baseOffset() || offset >= at(count - 1).endOffset()) {
+        if (count == 0 || offset >= endOffset) {
+            return null;
+        }
+        Chunk newest = at(count - 1);
+        if (offset >= newest.baseOffset()) {
+            return newest;
+        }
+        if (offset < at(0).baseOffset()) {
             return null;
         }
         int low = 0;
@@ -63,10 +74,11 @@ public final class LogTail {
         return count;
     }
 
-    /** Removes every chunk that reaches above {@code endOffset}. */
-    public void truncateTo(long endOffset) {
-        while (count > 0 && at(count - 1).endOffset() > endOffset) {
+    /** Removes every chunk that reaches above {@code offset}. */
+    public void truncateTo(long offset) {
+        while (count > 0 && endOffset > offset) {
             count--;
+            endOffset = at(count).baseOffset();
             spentAdditions++;
             drop(index(count));
         }
