@@ -19,4 +19,8 @@ public record DirectorySettings(IoPool ioPool, LogSettings logDefaults, InstantS
         return new DirectorySettings(
                 IoPool.of(ioPool), LogSettings.DEFAULT, InstantSource.system(), JournalSettings.DEFAULT);
     }
+
+    public DirectorySettings withJournal(JournalSettings other) {
+        return new DirectorySettings(ioPool, logDefaults, clock, other);
+    }
 }

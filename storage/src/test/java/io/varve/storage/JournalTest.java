@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** Logs that are flushed together in the directory's journal, and what a power loss leaves of them. */
 class JournalTest {
     private static final LogSettings SETTINGS = LogSettings.DEFAULT;
-    private static final JournalSettings ALWAYS = new JournalSettings(1, 64 << 10, 16 << 10, 2);
+    private static final JournalSettings ALWAYS = new JournalSettings(1, 64 << 10, 16 << 10, 2, 32 << 10);
     private static final Path FIRST_FILE = Directories.ROOT.resolve("journal/00.journal");
     private static final LogId OTHER = new LogId(new UUID(1, 2), 1);
 
@@ -30,11 +30,17 @@ class JournalTest {
 
     @AfterEach
     void allChunksAreReleased() {
+        directory.abandon();
         assertThat(Chunk.openCount()).isZero();
     }
 
     private DataDirectory open() throws Exception {
         return Directories.open(files.newProcess(), Directories.ROOT, SETTINGS, IoPool.of(Runnable::run), ALWAYS);
+    }
+
+    private void reopen() throws Exception {
+        directory.abandon();
+        directory = open();
     }
 
     private PartitionLog log(LogId id) throws Exception {
@@ -51,7 +57,7 @@ class JournalTest {
 
     private void losePower() throws Exception {
         files.losePower();
-        directory = open();
+        reopen();
     }
 
     private List<String> values(LogId id) throws Exception {
@@ -79,7 +85,7 @@ class JournalTest {
         append(Directories.LOG, 2, "b");
         files.losePower();
         files.flipBit(Directories.ROOT.resolve("epochs"), 3);
-        directory = open();
+        reopen();
 
         assertThat(values(Directories.LOG)).containsExactly("0:a", "1:b");
         assertThat(log(Directories.LOG).epochChain()).containsExactly(new EpochEntry(1, 0), new EpochEntry(2, 1));
@@ -120,7 +126,8 @@ class JournalTest {
             append(i % 2 == 0 ? Directories.LOG : OTHER, 1, "v" + i);
             expected.add("%d:v%d".formatted(i / 2, i));
         }
-        assertThat(files.list(Directories.ROOT.resolve("journal"))).hasSize(2);
+        assertThat(files.list(Directories.ROOT.resolve("journal")))
+                .containsExactly("00.journal", "01.journal", "reserve");
 
         losePower();
 
@@ -138,7 +145,7 @@ class JournalTest {
         append(OTHER, 1, "d");
         files.losePower();
         files.flipBit(FIRST_FILE, (4096 + 20) * 8L); // the second group's header
-        directory = open();
+        reopen();
 
         assertThat(log(Directories.LOG).damage()).isPresent();
         assertThat(log(OTHER).damage()).isPresent();
@@ -150,7 +157,7 @@ class JournalTest {
         append(OTHER, 1, "c");
         files.losePower();
         files.flipBit(FIRST_FILE, (4096 + 40 + 40 + 65) * 8L); // a record of the second group
-        directory = open();
+        reopen();
 
         assertThat(log(Directories.LOG).damage()).map(Damage::offset).contains(1L);
         assertThat(log(OTHER).damage()).isEmpty();

@@ -117,6 +117,7 @@ final class LogModel implements LogListener {
         assertThat(log.stagedEndOffset()).isEqualTo(log.writtenEndOffset());
         assertThat(log.logStartOffset()).as("start").isBetween(startFloor, startCeiling);
         truncateTo(log.writtenEndOffset());
+        compactable = Math.min(compactable, log.writtenEndOffset()); // A flipped bit may have cost flushed batches.
         written = log.writtenEndOffset();
         flushed = written;
         recoveryPoint = written;

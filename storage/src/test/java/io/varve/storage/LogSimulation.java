@@ -56,7 +56,11 @@ final class LogSimulation {
         journal = random.nextBoolean()
                 ? JournalSettings.DEFAULT
                 : new JournalSettings(
-                        1 + random.nextInt(2), random.nextInt(8) * 1000, 12_000 + random.nextInt(20_000), 2);
+                        1 + random.nextInt(2),
+                        random.nextInt(8) * 1000,
+                        12_000 + random.nextInt(20_000),
+                        2 + random.nextInt(4),
+                        random.nextInt(5) * 8000);
         rots = random.nextInt(3) == 0;
         rot = new LogRot(random, files);
         DataDirectory.format(files, Directories.ROOT, Directories.IDENTITY);
@@ -121,7 +125,7 @@ final class LogSimulation {
                 log.logStartOffset());
         switch (action) {
             case 0, 1, 2, 3, 4, 5, 6, 7 -> append(model, log);
-            case 8, 9, 10 -> pool.step();
+            case 8, 9 -> pool.step();
             case 11 -> pool.drain();
             case 12 -> change(log.flush());
             case 13 -> change(log.roll());
@@ -451,7 +455,7 @@ final class LogSimulation {
     /** Bits flip while the process runs, and the scrub comes by. */
     private void rot(LogModel model, PartitionLog log) throws Exception {
         pool.drain();
-        if (!rots || model.failed || log.failure().isPresent() || offline()) {
+        if (!rots || model.failed || log.failure().isPresent() || offline() || files.process() != process) {
             return;
         }
         files.clearFaults();

@@ -6,6 +6,7 @@ import io.varve.node.registration.BrokerEpochs;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.DirectorySettings;
+import io.varve.storage.JournalSettings;
 import io.varve.storage.LogException;
 import io.varve.storage.file.FileStore;
 import java.io.IOException;
@@ -50,7 +51,7 @@ final class DataDirectoryStep implements NodeStep {
             // Before any log is opened for writing (P29). A process that fails to get the lock took nothing away: the
             // one that has it took it long ago.
             stoppedCleanly = epochs.takeCleanStop();
-            directory = DataDirectory.open(files, path, DirectorySettings.of(io));
+            directory = DataDirectory.open(files, path, DirectorySettings.of(io).withJournal(journalSettings()));
         } catch (LogException e) {
             throw StorageFailures.toStartFailure(path, e);
         } catch (IOException e) {
@@ -64,6 +65,13 @@ final class DataDirectoryStep implements NodeStep {
                 directory().logs().values().stream()
                         .filter(log -> log.damage().isPresent())
                         .count());
+    }
+
+    /** The batches that wait for their segments are mostly in the tail cache as well, and share its buffers. */
+    private JournalSettings journalSettings() {
+        JournalSettings defaults = JournalSettings.DEFAULT;
+        return defaults.withWriteBehindBytes(
+                Math.min(config.memory().tailCacheBytes() / 2, defaults.fileBytes() * defaults.files() / 2));
     }
 
     DataDirectory directory() {

@@ -35,7 +35,7 @@ public final class LoadedCluster implements AutoCloseable {
     public static final String TOPIC = "events";
     public static final int NODES = 3;
     static final int REPLICAS = NODES;
-    /** With more than 32 a node's logs flush together, through its journal. */
+    /** With 16 or more, a node's logs flush together, through its journal. */
     private static final int PARTITIONS = Integer.getInteger("varve.run.partitions", 6);
 
     private static final int READERS = 2;

@@ -16,18 +16,19 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the writes of many logs durable with one flush. A log has written its group to its own file already; here the same batches go into one file,
- * which is flushed once for all logs that wait. The logs' own files reach the disk when the kernel sees fit, and are flushed each by itself only before a
- * file of the journal is used again. After a power loss, recovery takes from here what a log's own file has lost.
+ * Makes the batches of many logs durable with one write and one flush. A log writes the same batches to its own file, usually later and in larger
+ * pieces ({@link WriteBehindBudget}), and flushes that file before a file of the journal is reused. After a crash or a power loss, recovery restores
+ * from the journal what a log's own file lacks.
  *
  * <p>Rules:
  *
@@ -42,11 +43,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class Journal {
     private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
-    private static final int MAX_GROUP_CHUNKS = 4096;
-    private static final long MAX_GROUP_BYTES = 8 << 20;
+
     private static final String SUFFIX = ".journal";
     /** Groups that find no room before the logs of full files are flushed once more: some of them may have failed the last time. */
     private static final int DECLINED_BETWEEN_TRIES = 1024;
+
+    /** Full files are kept until they have this much for each of their logs, because freeing them costs one flush per log. */
+    private static final long KEPT_BYTES_PER_LOG = 1 << 20;
+
+    /** A third or later file is created only while the disk has room for this many. */
+    private static final int ROOM_IN_FILES = 64;
 
     /** What became of a turn. */
     public enum Outcome {
@@ -57,7 +63,7 @@ public final class Journal {
         FAILED
     }
 
-    /** A group of one log that was written to its own file and waits to be durable. */
+    /** A group of one log that waits to be durable. */
     public interface Turn {
         LogId id();
 
@@ -82,9 +88,9 @@ public final class Journal {
     private final JournalSettings settings;
     private final IoPool ioPool;
     private final Logs logs;
-    private final AtomicInteger busyLogs = new AtomicInteger();
-    private final ArrayDeque<Turn> waiting = new ArrayDeque<>(); // guarded by this
-    private boolean scheduled; // guarded by this
+    private final ActiveLogs activeLogs = new ActiveLogs();
+    private final WriteBehindBudget writeBehind;
+    private final JournalQueue queue;
     private volatile boolean usable; // volatile: set once open, and off again by a failure, read by every log
     private final ReentrantLock writing = new ReentrantLock();
     private final List<JournalFile> all = new ArrayList<>(); // guarded by writing
@@ -94,6 +100,7 @@ public final class Journal {
     private final ArrayDeque<JournalFile> spare = new ArrayDeque<>(); // guarded by writing
     private @Nullable JournalFile current; // guarded by writing
     private int declined; // guarded by writing
+    private boolean freeing; // guarded by writing
     private long lastSequence; // guarded by writing; also of one that was given up
     private long flushedSequence; // guarded by writing
     /** What the last group that was flushed says is needed: a file with older groups may be used again only when this lies behind them. */
@@ -110,6 +117,8 @@ public final class Journal {
         this.settings = settings;
         this.ioPool = ioPool;
         this.logs = logs;
+        writeBehind = new WriteBehindBudget(files, directory, settings.writeBehindBytes());
+        queue = new JournalQueue(ioPool, this::commit);
     }
 
     /** Reads what is there; it stays until {@link #begin}. */
@@ -117,6 +126,7 @@ public final class Journal {
             FileStore files, Path directory, UUID directoryId, JournalSettings settings, IoPool ioPool, Logs logs)
             throws IOException {
         Journal journal = new Journal(files, directory, directoryId, settings, ioPool, logs);
+        journal.writeBehind.releaseDiskSpace();
         JournalScan scan = new JournalScan(files, directoryId);
         scan.read(journal.paths());
         journal.found = scan;
@@ -186,30 +196,25 @@ public final class Journal {
         }
     }
 
-    /** One more log has work for the I/O pool, or one less. */
-    public void busy(int more) {
-        busyLogs.addAndGet(more);
+    public ActiveLogs activeLogs() {
+        return activeLogs;
     }
 
-    /** Takes a turn, or says at once that the log had better flush its own file. */
-    public boolean offer(Turn turn, long groupBytes) {
-        if (!usable || groupBytes > settings.maxGroupBytes() || busyLogs.get() < settings.fromLogs()) {
-            return false;
-        }
-        synchronized (this) {
-            waiting.add(turn);
-            if (scheduled) {
-                return true;
-            }
-            scheduled = true;
-        }
-        ioPool.execute(Step.FLUSH, this::run);
-        return true;
+    public WriteBehindBudget writeBehind() {
+        return writeBehind;
     }
 
-    /** One group. What comes meanwhile goes into the next one. */
-    private void run() {
-        List<Turn> turns = next();
+    /** Returns whether a group of this size is cheaper to flush here than in its log's own file. */
+    public boolean wants(long groupBytes) {
+        return usable && groupBytes <= settings.maxGroupBytes() && activeLogs.count() >= settings.fromLogs();
+    }
+
+    /** Queues a turn without blocking. The turn may end on another thread before this returns. */
+    public void submit(Turn turn) {
+        queue.add(turn);
+    }
+
+    private void commit(List<Turn> turns) {
         Outcome outcome = Outcome.FAILED;
         LogException cause = null;
         try {
@@ -222,13 +227,6 @@ public final class Journal {
         for (Turn turn : turns) {
             end(turn, outcome, cause);
         }
-        synchronized (this) {
-            scheduled = !waiting.isEmpty();
-            if (!scheduled) {
-                return;
-            }
-        }
-        ioPool.execute(Step.FLUSH, this::run);
     }
 
     /** One log that fails must not strand the others. */
@@ -238,21 +236,6 @@ public final class Journal {
         } catch (Throwable e) {
             LOG.error("log {}: the completion of its journal write failed", turn.id(), e);
         }
-    }
-
-    private synchronized List<Turn> next() {
-        List<Turn> turns = new ArrayList<>();
-        int chunks = 0;
-        long bytes = 0;
-        while (!waiting.isEmpty() && chunks < MAX_GROUP_CHUNKS && bytes < MAX_GROUP_BYTES) {
-            Turn turn = waiting.remove();
-            turns.add(turn);
-            for (Chunk chunk : turn.chunks()) {
-                chunks++;
-                bytes += chunk.sizeBytes();
-            }
-        }
-        return turns;
     }
 
     private Outcome write(List<Turn> turns) throws IOException {
@@ -311,7 +294,7 @@ public final class Journal {
         lastSequence++;
         ByteBuffer header = GroupFormat.header(directoryId, lastSequence, flushedSequence, floor, entries);
         for (GroupFormat.Entry entry : entries) {
-            file.noteEnd(entry); // also if it is given up: what is left of it has to be cut, too
+            file.noteEnd(entry);
         }
         ByteBuffer[] group = new ByteBuffer[batches.size() + 1];
         group[0] = header;
@@ -319,7 +302,7 @@ public final class Journal {
             group[i + 1] = batches.get(i);
         }
         file.write(group);
-        force(file);
+        file.force();
         file.flushed(bytes);
         flushedSequence = lastSequence;
         flushedFloor = floor;
@@ -338,17 +321,9 @@ public final class Journal {
         }
     }
 
-    private void force(JournalFile file) throws FlushFailed {
-        try {
-            file.force();
-        } catch (IOException e) {
-            throw new FlushFailed(new LogException(Kind.IO, file.path() + ": flush failed: " + e.getMessage(), e));
-        }
-    }
-
     private @Nullable JournalFile fileFor(long bytes, boolean mustHaveRoom) throws IOException {
         JournalFile now = current;
-        boolean fits = now != null && now.position() + bytes <= settings.fileBytes();
+        boolean fits = now != null && now.hasRoom(bytes, settings.fileBytes());
         if (now != null && fits && (mustHaveRoom || !now.isExtra())) {
             return now;
         }
@@ -358,10 +333,8 @@ public final class Journal {
             now = null;
             declined = 0;
         }
-        if (declined++ % DECLINED_BETWEEN_TRIES == 0) {
-            for (JournalFile each : List.copyOf(full)) {
-                startFreeing(each);
-            }
+        if (declined++ % DECLINED_BETWEEN_TRIES == 0 && isFreeingDue()) {
+            startFreeing();
         }
         if (now != null) {
             return null; // an extra file, for cuts only
@@ -371,7 +344,7 @@ public final class Journal {
             raiseFloor();
             spare.remove();
             next.extra(false);
-        } else if (all.size() < settings.files() || mustHaveRoom) {
+        } else if (mustHaveRoom || mayGrowTo(all.size() + 1)) {
             next = create();
             next.extra(all.size() > settings.files());
         }
@@ -389,32 +362,47 @@ public final class Journal {
         }
         JournalFile created = JournalFile.create(files, directory.resolve("%02d".formatted(all.size()) + SUFFIX));
         all.add(created);
+        if (all.size() == 1) {
+            ioPool.execute(Step.WRITE, writeBehind::reserveDiskSpace);
+        }
         return created;
     }
 
-    private void startFreeing(JournalFile file) {
-        if (file.freeing() || file.unneeded()) {
-            return;
-        }
-        file.freeing(true);
-        JournalReclaimer freeing = new JournalReclaimer(logs, file.ends(), failure -> freed(file, failure));
-        // through the pool: this thread holds the lock, and a log's task may want it for a cut
-        ioPool.execute(Step.FLUSH, freeing::go);
+    private boolean mayGrowTo(int count) throws IOException {
+        return count <= 2
+                || (count <= settings.files() && files.freeBytes(directory) / ROOM_IN_FILES >= settings.fileBytes());
     }
 
-    private void freed(JournalFile file, @Nullable Throwable failure) {
+    /** At the latest, freeing begins when two files are left to write into. */
+    private boolean isFreeingDue() throws IOException {
+        return !freeing
+                && !full.isEmpty()
+                && (full.size() * settings.fileBytes() >= full.getLast().logCount() * KEPT_BYTES_PER_LOG
+                        || !mayGrowTo(full.size() + 3));
+    }
+
+    private void startFreeing() {
+        freeing = true;
+        int count = full.size();
+        Map<LogId, Long> ends = new TreeMap<>(); // in one order, whatever the process
+        full.forEach(file -> file.addEndsTo(ends));
+        JournalReclaimer reclaimer = new JournalReclaimer(logs, ends, failure -> freed(count, failure));
+        // through the pool: this thread holds the lock, and a log's task may want it for a cut
+        ioPool.execute(Step.FLUSH, reclaimer::go);
+    }
+
+    private void freed(int count, @Nullable Throwable failure) {
         writing.lock();
         try {
-            file.freeing(false);
-            if (failure != null) { // a log that has failed, perhaps for want of space: its batches stay until it was
-                // reopened
-                LOG.warn("{} cannot be reused yet: {}", file.path(), failure.getMessage());
+            freeing = false;
+            if (failure != null) { // The batches of a failed log stay until it is reopened.
+                LOG.warn("{} cannot be reused yet: {}", full.element().path(), failure.getMessage());
                 return;
             }
-            file.becomesUnneeded();
-            while (!full.isEmpty() && full.element().unneeded()) { // in order: a cut stays as long as what it cuts
+            for (int i = 0; i < count; i++) { // in order: a cut stays as long as what it cuts
                 spare.add(full.remove());
             }
+            declined = 0;
         } finally {
             writing.unlock();
         }
@@ -459,6 +447,7 @@ public final class Journal {
     /** Nothing waits any more; every log is closed and has flushed its own file. */
     public void close() throws IOException {
         usable = false;
+        writeBehind.close();
         writing.lock();
         try {
             for (JournalFile file : all) {

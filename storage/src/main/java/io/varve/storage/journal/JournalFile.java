@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.journal;
 
+import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * One file of the journal, written from its beginning to its end, then again from its beginning once no log needs it any more.
@@ -16,16 +17,17 @@ import java.util.TreeMap;
  * <p><i>confined to the journal's write lock</i>
  */
 final class JournalFile {
+    /** Recovery keeps every entry on the heap, so a file of very small batches is full early. */
+    private static final int MAX_ENTRIES = 64 << 10;
+
     private final Path path;
     private final StoreFile file;
-    private final Map<LogId, Long> ends = new TreeMap<>();
+    private final Map<LogId, Long> ends = new HashMap<>();
+    private int entries;
     private long position;
     private long firstSequence;
     /** Made because a cut had to go somewhere: takes nothing else until it is used again. */
     private boolean extra;
-
-    private boolean unneeded;
-    private boolean freeing;
 
     private JournalFile(Path path, StoreFile file) {
         this.path = path;
@@ -49,7 +51,7 @@ final class JournalFile {
     void begin(long sequence) {
         firstSequence = sequence;
         position = 0;
-        unneeded = false;
+        entries = 0;
         ends.clear();
     }
 
@@ -65,24 +67,50 @@ final class JournalFile {
         return firstSequence;
     }
 
-    long position() {
-        return position;
+    boolean hasRoom(long groupBytes, long fileBytes) {
+        return position + groupBytes <= fileBytes && entries < MAX_ENTRIES;
     }
 
     /** Writes a group; it counts only after {@link #flushed}. */
     void write(ByteBuffer[] group) throws IOException {
         long at = position;
         int done = 0;
-        while (done < group.length) {
-            at += file.write(group, done, group.length - done, at); // may be short
-            while (done < group.length && !group[done].hasRemaining()) {
-                done++;
+        try {
+            while (done < group.length) {
+                at += file.write(group, done, group.length - done, at); // may be short
+                while (done < group.length && !group[done].hasRemaining()) {
+                    done++;
+                }
             }
+        } catch (IOException e) {
+            if (at > position) {
+                removePartialGroup();
+            }
+            throw e;
         }
     }
 
-    void force() throws IOException {
-        file.force();
+    /** Its logs may give the same offsets to other batches, so recovery must not find it. */
+    private void removePartialGroup() throws FlushFailed {
+        try {
+            file.truncate(position);
+        } catch (IOException e) {
+            throw failed("truncation", e);
+        }
+        force();
+    }
+
+    void force() throws FlushFailed {
+        try {
+            file.force();
+        } catch (IOException e) {
+            throw failed("flush", e);
+        }
+    }
+
+    private FlushFailed failed(String operation, IOException e) {
+        return new FlushFailed(
+                new LogException(LogException.Kind.IO, path + ": " + operation + " failed: " + e.getMessage(), e));
     }
 
     /** The group of this many bytes is durable. */
@@ -92,6 +120,7 @@ final class JournalFile {
 
     /** A batch of the log is in this file. */
     void noteEnd(GroupFormat.Entry entry) {
+        entries++;
         if (entry.sizeBytes() != GroupFormat.CUT) {
             ends.merge(entry.log(), entry.offset() + 1, Math::max);
         }
@@ -105,26 +134,13 @@ final class JournalFile {
         ends.computeIfPresent(log, (id, end) -> Math.min(end, offset));
     }
 
-    /** The logs whose batches are in here, each with an offset behind the base offset of its last one. */
-    Map<LogId, Long> ends() {
-        return new TreeMap<>(ends); // in one order, whatever the process
+    int logCount() {
+        return ends.size();
     }
 
-    /** Every log has flushed its own file since: what is in here may be overwritten once all older files may. */
-    void becomesUnneeded() {
-        unneeded = true;
-    }
-
-    boolean unneeded() {
-        return unneeded;
-    }
-
-    boolean freeing() {
-        return freeing;
-    }
-
-    void freeing(boolean value) {
-        freeing = value;
+    /** Adds the logs whose batches are in this file, each with an offset above the base offset of its last batch. */
+    void addEndsTo(Map<LogId, Long> all) {
+        ends.forEach((log, end) -> all.merge(log, end, Math::max));
     }
 
     void close() throws IOException {

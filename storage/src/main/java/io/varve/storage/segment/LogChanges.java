@@ -258,6 +258,7 @@ final class LogChanges {
         EpochChain durable = state.chain().cutAt(written);
         LogRecovery.Recovered recovered;
         try {
+            SegmentWriter.writeDeferred(state, null);
             recovered = new LogRecovery(state, known, durable).recover();
         } catch (IOException e) {
             LogException cause = LogException.of("log " + state.id + ": recovery", e);

@@ -46,6 +46,10 @@ final class LogWriter implements Runnable, Journal.Turn {
     private boolean flushDue;
 
     private boolean journalDeclined;
+
+    /** The writer that publishes the group when the journal has made it durable. It is null if the group is in the log's own file. */
+    private @Nullable SegmentWriter deferredTo;
+
     private volatile LogListener listener = LogListener.NONE; // volatile: attached by anybody
 
     private @Nullable SegmentWriter active;
@@ -55,7 +59,7 @@ final class LogWriter implements Runnable, Journal.Turn {
     LogWriter(LogState state) {
         this.state = state;
         files = state.home.files();
-        work = new StagedWork(state.home.ioPool(), state.home.journal(), this);
+        work = new StagedWork(state.home.ioPool(), this);
         stepwise = state.home.ioPool().stepwise();
     }
 
@@ -87,14 +91,16 @@ final class LogWriter implements Runnable, Journal.Turn {
         boolean handedOver = false;
         try {
             for (int step = 0; step < (stepwise ? 1 : STEPS_PER_TURN) && !nothingLeft && !handedOver; step++) {
-                if (!flushDue) {
-                    next();
-                } else if (journalDeclined
-                        || !isRestFlushed()
-                        || !state.home.journal().offer(this, groupBytes)) {
+                // After a hand-over, the log is the journal's until it calls ended().
+                if (flushDue && mayJournal()) {
+                    handedOver = true;
+                    state.home.journal().submit(this);
+                } else if (flushDue) {
                     flushGroup();
+                } else if (deferGroup()) {
+                    handedOver = true;
                 } else {
-                    handedOver = true; // from here on the log is the journal's until it calls ended()
+                    next();
                 }
                 nothingLeft = !handedOver && !flushDue && work.finished();
             }
@@ -103,6 +109,32 @@ final class LogWriter implements Runnable, Journal.Turn {
                 work.again(flushDue);
             }
         }
+    }
+
+    /**
+     * Hands the next group to the journal without writing it to the log's own file. This does no I/O, so the thread that would schedule the task
+     * calls it first. If it returns false, the task must run, and writes what this has taken.
+     */
+    boolean deferGroup() {
+        Journal journal = state.home.journal();
+        SegmentWriter writer = active;
+        if (writer == null
+                || !journal.wants(0)
+                || state.settings().durability() != Durability.FLUSHED
+                || !state.health.isUsable()) {
+            return false;
+        }
+        work.nextChunks(group);
+        groupBytes = Chunks.sizeBytes(group);
+        if (!mayJournal()
+                || Chunks.thinnedEnd(group) > 0
+                || writer.fitting(group, 0, state.settings().segmentSizeBytes()) < group.size()
+                || !writer.segment().deferred().reserve(group, journal.writeBehind())) {
+            return false;
+        }
+        deferredTo = writer;
+        journal.submit(this);
+        return true;
     }
 
     private void next() {
@@ -118,10 +150,7 @@ final class LogWriter implements Runnable, Journal.Turn {
 
     private void writeGroup() {
         long before = state.offsets.writtenEnd();
-        groupBytes = 0;
-        for (Chunk chunk : group) {
-            groupBytes += chunk.sizeBytes();
-        }
+        groupBytes = Chunks.sizeBytes(group);
         try {
             state.health.requireRunning();
             noteCompacted();
@@ -139,13 +168,10 @@ final class LogWriter implements Runnable, Journal.Turn {
 
     /** What another replica has compacted may lack tombstones; whoever follows this one later has to know. */
     private void noteCompacted() throws IOException {
-        for (int i = group.size() - 1; i >= 0; i--) {
-            Chunk chunk = group.get(i);
-            if (chunk.isThinned()) {
-                createDirectory();
-                state.compaction.raiseHorizon(chunk.endOffset());
-                return;
-            }
+        long thinnedEnd = Chunks.thinnedEnd(group);
+        if (thinnedEnd > 0) {
+            createDirectory();
+            state.compaction.raiseHorizon(thinnedEnd);
         }
     }
 
@@ -165,7 +191,6 @@ final class LogWriter implements Runnable, Journal.Turn {
 
     private void flushGroup() {
         flushDue = false;
-        journalDeclined = false;
         try {
             state.health.requireRunning();
             flush();
@@ -175,9 +200,12 @@ final class LogWriter implements Runnable, Journal.Turn {
         endGroup();
     }
 
-    /** Only then does the journal, which gets this group, make all of the log durable. */
-    private boolean isRestFlushed() {
-        return !group.isEmpty() && state.offsets.flushedEnd() >= group.get(0).baseOffset();
+    /** The journal makes the whole log durable only if everything before the group is flushed. */
+    private boolean mayJournal() {
+        return !journalDeclined
+                && !group.isEmpty()
+                && state.offsets.flushedEnd() >= group.get(0).baseOffset()
+                && state.home.journal().wants(groupBytes);
     }
 
     @Override
@@ -193,29 +221,44 @@ final class LogWriter implements Runnable, Journal.Turn {
     /** The journal gives the log back to its task. */
     @Override
     public void ended(Journal.Outcome outcome, @Nullable LogException cause) {
+        SegmentWriter writer = deferredTo;
+        deferredTo = null;
         if (outcome == Journal.Outcome.DECLINED) {
             journalDeclined = true;
-            work.again(true);
+            work.again(flushDue);
             return;
         }
         flushDue = false;
         try {
             if (outcome == Journal.Outcome.DURABLE) {
-                state.offsets.journaled();
+                journaled(writer);
             } else {
                 String why = cause == null ? "the journal failed" : String.valueOf(cause.getMessage());
                 fail("flush at " + state.offsets.writtenEnd(), new LogException(Kind.IO, why));
             }
             endGroup();
         } finally { // also when a listener threw an error
-            if (!work.finished()) {
+            if (!work.finished() && !deferGroup()) {
                 work.again(false);
             }
         }
     }
 
+    private void journaled(@Nullable SegmentWriter deferring) {
+        try {
+            if (deferring != null) { // P14: only now, because what is reported as written must survive a crash.
+                deferring.defer(group);
+                state.offsets.written(deferring.segment().endOffset());
+            }
+            state.offsets.journaled();
+        } catch (Throwable e) {
+            fail("write at " + state.offsets.writtenEnd(), e);
+        }
+    }
+
     /** Whatever became of it: nobody here needs its chunks any more. */
     private void endGroup() {
+        journalDeclined = false;
         releaseGroup();
         work.written(groupBytes);
         tellProgress();
@@ -290,6 +333,7 @@ final class LogWriter implements Runnable, Journal.Turn {
 
     /** Makes durable what was written; once, whatever happens. */
     private void flush() throws IOException {
+        SegmentWriter.writeDeferred(state, active);
         long end = state.offsets.writtenEnd();
         Segment last = state.segments().last();
         if (state.offsets.segmentFlushedEnd() == end || last == null) {

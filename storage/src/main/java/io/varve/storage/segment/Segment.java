@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * One file of consecutive batches and its index. Readers share one file handle that is opened on first use and counted: a segment can be deleted while it
  * is read, its bytes stay until the last reader leaves.
  *
- * <p>Invariant: the bytes below {@link #sizeBytes} are whole batches of the offsets from {@link #baseOffset} to {@link #endOffset}, and written.
+ * <p>Invariant: the bytes below {@link #sizeBytes} are whole batches of the offsets from {@link #baseOffset} to {@link #endOffset}. The last
+ * of them may be {@link DeferredBatches}, which the file of {@link #acquire} includes.
  *
  * <p><i>thread-safe</i>, with one writer
  */
@@ -22,6 +23,7 @@ final class Segment {
     private final Path directory;
     private final long baseOffset;
     private final SegmentIndex index;
+    private final DeferredBatches deferred = new DeferredBatches();
     /** Of one that has not its name yet. */
     private volatile @Nullable Path otherPath; // volatile: changed under this, read by anybody
     /** What took its place, set before it is refused to new readers. */
@@ -86,6 +88,10 @@ final class Segment {
         newestTimestamp = Math.max(newestTimestamp, timestamp);
     }
 
+    DeferredBatches deferred() {
+        return deferred;
+    }
+
     SegmentIndex index() {
         return index;
     }
@@ -119,7 +125,7 @@ final class Segment {
         }
         StoreFile open = file;
         if (open == null || !open.isOpen()) {
-            open = files.open(path(), FileStore.Mode.READ);
+            open = deferred.appendedTo(files.open(path(), FileStore.Mode.READ));
             file = open;
         }
         users++;

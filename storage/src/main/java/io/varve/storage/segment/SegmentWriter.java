@@ -7,6 +7,7 @@ import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Appends to the last segment of a log: one gathering write per run of chunks, no copy, no look at a record.
@@ -41,6 +42,22 @@ final class SegmentWriter {
                 segment, file, IndexBuilder.resume(segment, state.settings().indexIntervalBytes()));
     }
 
+    /** Writes the log's deferred batches, through {@code active} if the log has an open writer. */
+    static void writeDeferred(LogState state, @Nullable SegmentWriter active) throws IOException {
+        Segment last = state.segments().last();
+        if (last == null || !last.deferred().isCharged()) {
+            return;
+        }
+        SegmentWriter writer = active == null ? resume(state, last) : active;
+        try {
+            writer.write(List.of(), 0, 0);
+        } finally {
+            if (active == null) {
+                writer.close();
+            }
+        }
+    }
+
     Segment segment() {
         return segment;
     }
@@ -62,24 +79,37 @@ final class SegmentWriter {
         return next - from;
     }
 
-    /** Writes {@code count} chunks. If that fails, those that were written whole are published before the exception leaves. */
+    /**
+     * Writes the deferred batches and {@code count} chunks. If that fails, the chunks that were written whole are published before the exception leaves.
+     */
     void write(List<Chunk> chunks, int from, int count) throws IOException {
-        ByteBuffer[] buffers = new ByteBuffer[count];
-        for (int i = 0; i < count; i++) {
-            buffers[i] = chunks.get(from + i).nioBuffer();
+        DeferredBatches deferred = segment.deferred();
+        int earlier = deferred.chunks().size();
+        ByteBuffer[] buffers = new ByteBuffer[earlier + count];
+        for (int i = 0; i < buffers.length; i++) {
+            buffers[i] = (i < earlier ? deferred.chunks().get(i) : chunks.get(from + i - earlier)).nioBuffer();
         }
         int done = 0;
         try {
-            long at = segment.sizeBytes();
-            while (done < count) {
-                at += file.write(buffers, done, count - done, at); // may be short
-                while (done < count && !buffers[done].hasRemaining()) {
+            long at = earlier == 0 ? segment.sizeBytes() : deferred.startPosition();
+            while (done < buffers.length) {
+                at += file.write(buffers, done, buffers.length - done, at); // may be short
+                while (done < buffers.length && !buffers[done].hasRemaining()) {
                     done++;
                 }
             }
         } finally {
-            publish(chunks, from, done);
+            if (done >= earlier) {
+                deferred.written();
+                publish(chunks, from, done - earlier);
+            }
         }
+    }
+
+    /** Publishes a group that is durable in the journal, and leaves it to a later {@link #write}. */
+    void defer(List<Chunk> group) {
+        segment.deferred().add(group, segment.sizeBytes());
+        publish(group, 0, group.size());
     }
 
     private void publish(List<Chunk> chunks, int from, int count) {

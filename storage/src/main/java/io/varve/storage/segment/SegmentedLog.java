@@ -9,6 +9,7 @@ import io.varve.storage.Chunk;
 import io.varve.storage.CompactionPass;
 import io.varve.storage.CompactionRequest;
 import io.varve.storage.Damage;
+import io.varve.storage.Durability;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.IoPool.Step;
 import io.varve.storage.LogException;
@@ -19,6 +20,7 @@ import io.varve.storage.PartitionLog;
 import io.varve.storage.ProducerSnapshot;
 import io.varve.storage.ReadCache;
 import io.varve.storage.TimestampOffset;
+import io.varve.storage.journal.ActiveLogs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -34,6 +36,7 @@ public final class SegmentedLog implements PartitionLog {
     private final ProducerSnapshots producers;
     private final LogChanges changes;
     private final Retention retention;
+    private long activeWindow = ActiveLogs.NEVER; // confined to the partition loop
 
     private SegmentedLog(LogState state) {
         this.state = state;
@@ -116,6 +119,9 @@ public final class SegmentedLog implements PartitionLog {
         chunk.makeReadOnly();
         if (chunk.leaderEpoch() != state.chain().lastEpoch()) {
             assignEpoch(chunk.leaderEpoch(), expected);
+        }
+        if (state.settings().durability() == Durability.FLUSHED) {
+            activeWindow = state.home.journal().activeLogs().countBatch(activeWindow);
         }
         if (!writer.work().stage(chunk)) {
             chunk.release();
@@ -405,12 +411,21 @@ public final class SegmentedLog implements PartitionLog {
         state.health.close();
         writer.work().refuse();
         writer.releaseGroup();
+        discardDeferred();
+    }
+
+    private void discardDeferred() {
+        Segment last = state.segments().last();
+        if (last != null) {
+            last.deferred().discard();
+        }
     }
 
     private void end() throws IOException {
         state.health.close();
         writer.work().refuse();
         writer.closeActive();
+        discardDeferred();
         for (Segment segment : state.segments().all()) {
             segment.retire();
         }

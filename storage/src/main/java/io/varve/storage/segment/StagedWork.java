@@ -5,7 +5,6 @@ import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.IoPool;
 import io.varve.storage.IoPool.Step;
-import io.varve.storage.journal.Journal;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;
@@ -24,16 +23,15 @@ final class StagedWork {
     private static final long MAX_GROUP_BYTES = 16 << 20;
 
     private final IoPool ioPool;
-    private final Journal journal;
-    private final Runnable task;
+    private final LogWriter task;
     private final ArrayDeque<Object> queue = new ArrayDeque<>(0); // guarded by this; Chunk, EpochEntry or Change
     private boolean scheduled; // guarded by this
     private boolean refusing; // guarded by this
     private long chunkBytes; // guarded by this
 
-    StagedWork(IoPool ioPool, Journal journal, Runnable task) {
+    StagedWork(IoPool ioPool, LogWriter task) {
         this.ioPool = ioPool;
-        this.journal = journal;
+
         this.task = task;
     }
 
@@ -52,8 +50,9 @@ final class StagedWork {
             scheduled = true;
             first = step();
         }
-        journal.busy(1);
-        ioPool.execute(first, task);
+        if (!task.deferGroup()) {
+            ioPool.execute(first, task);
+        }
         return true;
     }
 
@@ -74,7 +73,7 @@ final class StagedWork {
             scheduled = true;
             first = step();
         }
-        journal.busy(1);
+
         ioPool.execute(first, task);
     }
 
@@ -86,6 +85,12 @@ final class StagedWork {
 
     /** Moves the next chunks into {@code group}, or returns the epoch or change that comes before any. */
     synchronized @Nullable Object next(List<Chunk> group) {
+        nextChunks(group);
+        return group.isEmpty() ? queue.poll() : null;
+    }
+
+    /** Moves the next chunks into {@code group}, unless an epoch or a change comes before them. */
+    synchronized void nextChunks(List<Chunk> group) {
         long bytes = 0;
         while (queue.peek() instanceof Chunk chunk
                 && group.size() < MAX_GROUP_CHUNKS
@@ -94,7 +99,6 @@ final class StagedWork {
             group.add(chunk);
             queue.remove();
         }
-        return group.isEmpty() ? queue.poll() : null;
     }
 
     synchronized void written(long bytes) {
@@ -102,16 +106,9 @@ final class StagedWork {
     }
 
     /** Ends the task's run if nothing is left. */
-    boolean finished() {
-        boolean more;
-        synchronized (this) {
-            more = !queue.isEmpty();
-            scheduled = more;
-        }
-        if (!more) {
-            journal.busy(-1);
-        }
-        return !more;
+    synchronized boolean finished() {
+        scheduled = !queue.isEmpty();
+        return !scheduled;
     }
 
     /** Lets the tasks of other logs have the thread first. {@code flush} says that the flush of a group is next. */

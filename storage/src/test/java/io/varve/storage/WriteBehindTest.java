@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.storage;
+
+import static io.varve.storage.Batches.at;
+import static io.varve.storage.Batches.produced;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.storage.testkit.SimFs;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Batches that are durable in the journal and are written to their segments later. */
+class WriteBehindTest {
+    private static final int BUDGET_BYTES = 256 << 10;
+    private static final Path JOURNAL = Directories.ROOT.resolve("journal");
+
+    private final SimFs files = new SimFs(1);
+    private final StepExecutor pool = new StepExecutor(false);
+    private final AtomicInteger tasks = new AtomicInteger();
+    private JournalSettings settings = new JournalSettings(1, 64 << 10, 4 << 20, 2, BUDGET_BYTES);
+    private DataDirectory directory;
+
+    WriteBehindTest() throws Exception {
+        DataDirectory.format(files, Directories.ROOT, Directories.IDENTITY);
+        directory = open();
+    }
+
+    @AfterEach
+    void allChunksAreReleased() {
+        directory.abandon();
+        assertThat(Chunk.openCount()).isZero();
+    }
+
+    private DataDirectory open() throws Exception {
+        IoPool counted = (step, task) -> {
+            tasks.incrementAndGet();
+            pool.execute(step, task);
+        };
+        return pool.directly(
+                () -> Directories.open(files.newProcess(), Directories.ROOT, LogSettings.DEFAULT, counted, settings));
+    }
+
+    private void crashAndRestart() throws Exception {
+        files.crash();
+        directory.abandon();
+        directory = open();
+    }
+
+    private PartitionLog log(int partition) throws Exception {
+        return directory.create(new LogId(new UUID(1, 2), partition), LogSettings.DEFAULT);
+    }
+
+    private void stage(int partition, String value) throws Exception {
+        PartitionLog log = log(partition);
+        assertThat(log.stage(at(log.stagedEndOffset(), 1, produced(1, value)))).isTrue();
+    }
+
+    private void append(String... values) throws Exception {
+        for (String value : values) {
+            appendToEach(1, value);
+        }
+    }
+
+    private void appendToEach(int logs, String value) throws Exception {
+        for (int partition = 0; partition < logs; partition++) {
+            stage(partition, value);
+        }
+        pool.drain();
+    }
+
+    private List<String> values() throws Exception {
+        return Batches.readAll(log(0), 1000);
+    }
+
+    private long deferredBytes() throws Exception {
+        Path segment = Directories.ROOT.resolve("logs/" + log(0).id() + "/00000000000000000000.log");
+        return log(0).sizeBytes() - files.contents(segment).length;
+    }
+
+    @Test
+    void shouldFlushTheBatchesOfManyLogsWithOneTask() throws Exception {
+        appendToEach(40, "first");
+        tasks.set(0);
+
+        appendToEach(40, "second");
+
+        assertThat(tasks).hasValue(1);
+        assertThat(directory.logs().values()).allMatch(log -> log.flushedEndOffset() == 2);
+    }
+
+    @Test
+    void shouldServeBatchesThatTheSegmentFileDoesNotHaveYet() throws Exception {
+        append("a", "b", "c");
+
+        assertThat(deferredBytes()).isPositive();
+        assertThat(values()).containsExactly("0:a", "1:b", "2:c");
+    }
+
+    @Test
+    void shouldNotReportABatchAsWrittenBeforeTheJournalHasIt() throws Exception {
+        append("a");
+
+        stage(0, "b");
+
+        assertThat(log(0).writtenEndOffset()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldStayWithinItsBudgetAndReuseIt() throws Exception {
+        int deferredRounds = 0;
+        for (int round = 0; round < 100; round++) {
+            appendToEach(4, "x".repeat(5000));
+            assertThat(Chunk.openBytes()).isLessThanOrEqualTo(BUDGET_BYTES);
+            deferredRounds += deferredBytes() > 0 ? 1 : 0;
+        }
+
+        assertThat(deferredRounds).isGreaterThan(80);
+    }
+
+    @Test
+    void shouldLeaveCompleteSegmentsAfterAShutdown() throws Exception {
+        append("a", "b");
+
+        pool.directly(() -> {
+            directory.close();
+            return null;
+        });
+        files.delete(JOURNAL.resolve("00.journal"));
+        crashAndRestart();
+
+        assertThat(values()).containsExactly("0:a", "1:b");
+    }
+
+    @Test
+    void shouldRecoverFromACrashOnAFullDisk() throws Exception {
+        append("a", "b".repeat(50_000), "c".repeat(50_000));
+        files.setCapacityBytes(files.usedBytes());
+
+        crashAndRestart();
+
+        assertThat(values()).hasSize(3);
+    }
+
+    @Test
+    void shouldKeepFlushedBatchesWhileTheDiskIsTooFullForThem() throws Exception {
+        append("a", "b", "c");
+        files.setCapacityBytes(files.usedBytes() + 80);
+
+        append("refused");
+
+        assertThat(log(0).failure()).map(LogException::kind).contains(LogException.Kind.DISK_FULL);
+        assertThat(values()).containsExactly("0:a", "1:b", "2:c");
+        files.setCapacityBytes(Long.MAX_VALUE);
+        assertThat(pool.directly(() -> log(0).reopen())).isCompletedWithValue(3L);
+        assertThat(deferredBytes()).isZero();
+    }
+
+    @Test
+    void shouldNotRecoverBatchesOfAGroupThatDidNotFitOnTheDisk() throws Exception {
+        append("a");
+        stage(0, "b".repeat(20_000));
+        stage(0, "refused"); // These two wait for the previous batch, and form the next group.
+        stage(0, "x".repeat(20_000));
+        files.setCapacityBytes(files.usedBytes() + 30_000);
+        pool.drain();
+        files.setCapacityBytes(Long.MAX_VALUE);
+        assertThat(pool.directly(() -> log(0).reopen())).isCompletedWithValue(2L);
+
+        crashAndRestart();
+
+        assertThat(log(0).writtenEndOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void shouldUseTheJournalOnlyWhileManyLogsReceiveBatches() throws Exception {
+        settings = new JournalSettings(4, 64 << 10, 16 << 20, 2, BUDGET_BYTES);
+        crashAndRestart();
+        appendToEach(3, "a");
+        assertThat(files.exists(JOURNAL)).isFalse();
+
+        appendToEach(4, "b");
+        append("c");
+        assertThat(deferredBytes()).isPositive();
+
+        for (int i = 0; i < 2048; i++) {
+            stage(0, "d");
+        }
+        append("e", "f");
+        assertThat(deferredBytes()).isZero();
+    }
+}
