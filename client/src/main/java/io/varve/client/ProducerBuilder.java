@@ -56,7 +56,8 @@ public final class ProducerBuilder<K, V> {
     /**
      * Sets how long a batch that is not full waits for more records, like Kafka's {@code linger.ms}. The default is 2
      * ms, the maximum is 60 seconds, and zero disables lingering. A batch keeps collecting records beyond this time
-     * while the previous batch of its partition is unacknowledged.
+     * while the previous batch of its partition is unacknowledged, or while its node is busy. It can leave earlier
+     * together with another batch for the same node.
      */
     public ProducerBuilder<K, V> linger(Duration value) {
         linger = value;

@@ -406,4 +406,25 @@ class ProducerTest {
             assertThat(caught.join()).isInstanceOf(IllegalStateException.class).hasMessageContaining("callback");
         }
     }
+
+    @Test
+    void shouldRunEarlierCallbacksBeforeSendSyncReturnsAndKeepTheirMetadataValid() {
+        node.createTopic("t", 1);
+        List<RecordMetadata> kept = new CopyOnWriteArrayList<>();
+        try (Producer<String, String> p =
+                producer().compression(Codec.LZ4).batchSize(300).build()) {
+            for (int i = 0; i < 200; i++) {
+                p.send(
+                        ProducerRecord.<String, String>of("t", "v").timestamp(i / 3),
+                        (metadata, error) -> kept.add(metadata));
+            }
+            p.sendSync(ProducerRecord.of("t", "in a batch of its own".repeat(20)));
+            assertThat(kept)
+                    .isEqualTo(IntStream.range(0, 200)
+                            .mapToObj(i -> new RecordMetadata("t", 0, i, i / 3))
+                            .toList());
+        }
+        await().until(() -> Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(t -> t.getName().startsWith("varve-test-compressor")));
+    }
 }

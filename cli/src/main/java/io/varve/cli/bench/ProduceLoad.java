@@ -119,10 +119,7 @@ final class ProduceLoad {
         long beganNanos = System.nanoTime();
         for (long i = 0; i < records && !stopped && failure.get() == null; i++) {
             // With a rate, a late record counts from when it was due: else a stall would hide itself.
-            long dueNanos = load.rate == 0 ? System.nanoTime() : beganNanos + (long) (i * intervalNanos);
-            for (long wait = dueNanos - System.nanoTime(); wait > 0; wait = dueNanos - System.nanoTime()) {
-                LockSupport.parkNanos(wait);
-            }
+            long dueNanos = load.rate == 0 ? System.nanoTime() : waitUntil(beganNanos + (long) (i * intervalNanos));
             byte[] value = values[(int) (i % VALUES)];
             ProducerRecord<byte[], byte[]> record = keys.length == 0
                     ? ProducerRecord.of(topic, value)
@@ -130,6 +127,13 @@ final class ProduceLoad {
             producer.send(record, (stored, error) -> completed(dueNanos, error));
         }
         producer.flush();
+    }
+
+    private static long waitUntil(long dueNanos) {
+        for (long wait = dueNanos - System.nanoTime(); wait > 0; wait = dueNanos - System.nanoTime()) {
+            LockSupport.parkNanos(wait);
+        }
+        return dueNanos;
     }
 
     private void completed(long dueNanos, @Nullable VarveException error) {

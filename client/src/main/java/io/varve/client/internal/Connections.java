@@ -9,6 +9,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.netty.util.concurrent.EventExecutor;
 import io.varve.transport.ChannelFactory;
 import io.varve.transport.ChannelSettings;
 import io.varve.transport.ClientTrust;
@@ -112,6 +113,11 @@ public final class Connections implements AutoCloseable {
     private void retireAll() {
         channels.values().forEach(some -> some.forEach(connection -> retired.add(connection.channel)));
         channels.clear();
+    }
+
+    /** Returns the one thread that serves all connections. Its tasks must not block. */
+    public EventExecutor loop() {
+        return loops.workers().next();
     }
 
     /** Starts a call. Its callbacks come on an event loop, and must not block. */

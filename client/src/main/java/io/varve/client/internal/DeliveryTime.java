@@ -7,8 +7,6 @@ import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Header;
 import io.varve.client.Outcome;
-import io.varve.record.RecordHeader;
-import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,9 +35,9 @@ public final class DeliveryTime {
     }
 
     /** Returns whether the headers have a readable delivery time that is after both the record's timestamp and the present. */
-    public static boolean isDelayed(List<RecordHeader> headers, long timestampMs) {
+    public static boolean isDelayed(List<Header> headers, long timestampMs) {
         for (int i = 0; i < headers.size(); i++) {
-            RecordHeader header = headers.get(i);
+            Header header = headers.get(i);
             if (header.key().equals(HEADER)
                     && millis(header.value()) > Math.max(timestampMs, System.currentTimeMillis())) {
                 return true;
@@ -48,11 +46,9 @@ public final class DeliveryTime {
         return false;
     }
 
-    private static long millis(@Nullable ByteBuffer value) {
+    private static long millis(byte @Nullable [] value) {
         try {
-            return value == null
-                    ? 0
-                    : Long.parseLong(UTF_8.decode(value.duplicate()).toString());
+            return value == null ? 0 : Long.parseLong(new String(value, UTF_8));
         } catch (NumberFormatException e) {
             return 0;
         }

@@ -3,7 +3,6 @@ package io.varve.record;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 public final class BatchBuilder {
     private static final int INITIAL_BYTES = 4096;
     private static final byte[] NO_BYTES = {};
-    private static final byte[][] NO_HEADER_KEYS = {};
 
     private final BatchCodec codec;
     private final int maxSizeBytes;
+    private final ArraySource arrays;
     // Invariant: the first `size` bytes are the header's room and `count` whole records; size <= maxSizeBytes
     private byte[] bytes;
     private int size = BatchHeader.SIZE_BYTES;
@@ -36,13 +35,19 @@ public final class BatchBuilder {
 
     /** @param initialBytes what to allocate at first; the expected size saves copies while growing */
     public BatchBuilder(BatchCodec codec, int maxSizeBytes, int initialBytes) {
+        this(codec, maxSizeBytes, initialBytes, ArraySource.HEAP);
+    }
+
+    /** @param arrays gets back all its arrays except that of the built batch, which the caller may recycle */
+    public BatchBuilder(BatchCodec codec, int maxSizeBytes, int initialBytes, ArraySource arrays) {
         if (maxSizeBytes < BatchHeader.SIZE_BYTES) {
             throw new IllegalArgumentException(
                     "the size limit of " + maxSizeBytes + " bytes is too small: a batch header needs " + size);
         }
         this.codec = codec;
         this.maxSizeBytes = maxSizeBytes;
-        this.bytes = new byte[Math.max(size, Math.min(initialBytes, maxSizeBytes))];
+        this.arrays = arrays;
+        this.bytes = arrays.take(Math.max(size, Math.min(initialBytes, maxSizeBytes)));
     }
 
     /**
@@ -52,6 +57,12 @@ public final class BatchBuilder {
      */
     public boolean tryAppend(
             long timestampMs, byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers) {
+        return tryAppend(timestampMs, key, value, headers, HeaderAccess.RECORD_HEADERS);
+    }
+
+    /** As above, with headers of any type. */
+    public <H> boolean tryAppend(
+            long timestampMs, byte @Nullable [] key, byte @Nullable [] value, List<H> headers, HeaderAccess<H> access) {
         return append(
                 timestampMs,
                 key == null ? NO_BYTES : key,
@@ -60,7 +71,8 @@ public final class BatchBuilder {
                 value == null ? NO_BYTES : value,
                 0,
                 value == null ? -1 : value.length,
-                headers);
+                headers,
+                access);
     }
 
     /** As above; positions are not moved. */
@@ -74,7 +86,8 @@ public final class BatchBuilder {
                 arrayOf(value),
                 offsetOf(value),
                 value == null ? -1 : value.remaining(),
-                headers);
+                headers,
+                HeaderAccess.RECORD_HEADERS);
     }
 
     /** Records so far. */
@@ -94,11 +107,18 @@ public final class BatchBuilder {
      * @param valueBytes 0 for null
      */
     public static int sizeUpperBound(int keyBytes, int valueBytes, List<RecordHeader> headers) {
+        return sizeUpperBound(keyBytes, valueBytes, headers, HeaderAccess.RECORD_HEADERS);
+    }
+
+    /** As above, with headers of any type. */
+    public static <H> int sizeUpperBound(int keyBytes, int valueBytes, List<H> headers, HeaderAccess<H> access) {
         long bound = BatchHeader.SIZE_BYTES + 1L + Varints.LONG_BYTES_MAX + 5L * Varints.INT_BYTES_MAX;
         bound += (long) keyBytes + valueBytes;
-        for (RecordHeader header : headers) {
-            ByteBuffer value = header.value();
-            bound += 2L * Varints.INT_BYTES_MAX + 3L * header.key().length() + (value == null ? 0 : value.remaining());
+        for (int i = 0; i < headers.size(); i++) {
+            H header = headers.get(i);
+            bound += 2L * Varints.INT_BYTES_MAX
+                    + 3L * access.key(header).length()
+                    + Math.max(0, access.valueLength(header));
         }
         return (int) Math.min(Integer.MAX_VALUE, bound);
     }
@@ -121,6 +141,7 @@ public final class BatchBuilder {
         BatchCodec effective = compress();
         ByteBuffer b = ByteBuffer.wrap(bytes, 0, size);
         bytes = NO_BYTES;
+        b.putLong(BatchHeader.BASE_OFFSET_AT, 0); // The array may have been used before.
         b.putInt(BatchHeader.LENGTH_AT, size - BatchHeader.PREFIX_BYTES);
         b.putInt(BatchHeader.LEADER_EPOCH_AT, BatchHeader.NO_LEADER_EPOCH);
         b.put(BatchHeader.MAGIC_AT, BatchHeader.MAGIC);
@@ -137,18 +158,21 @@ public final class BatchBuilder {
         if (codec == BatchCodec.NONE) {
             return BatchCodec.NONE;
         }
-        ByteSink sink = new ByteSink(size / 2, Integer.MAX_VALUE);
+        // Codecs ask for room for their worst case, which is a little more than the input.
+        byte[] scratch = arrays.take(Math.max(size, size + size / 4));
+        ByteSink sink = new ByteSink(scratch);
         sink.skip(BatchHeader.SIZE_BYTES);
         Compression.compress(codec, bytes, BatchHeader.SIZE_BYTES, size - BatchHeader.SIZE_BYTES, sink);
-        if (sink.size() >= size) {
-            return BatchCodec.NONE;
+        boolean shrank = sink.size() < size;
+        if (shrank) {
+            size = sink.size();
+            System.arraycopy(sink.array(), 0, bytes, 0, size);
         }
-        bytes = sink.array();
-        size = sink.size();
-        return codec;
+        arrays.recycle(scratch);
+        return shrank ? codec : BatchCodec.NONE;
     }
 
-    private boolean append(
+    private <H> boolean append(
             long timestampMs,
             byte[] key,
             int keyAt,
@@ -156,16 +180,16 @@ public final class BatchBuilder {
             byte[] value,
             int valueAt,
             int valueLength,
-            List<RecordHeader> headers) {
+            List<H> headers,
+            HeaderAccess<H> access) {
         if (built) {
             throw new IllegalStateException("this batch has already been built");
         }
         long timestampDelta = count == 0 ? 0 : timestampMs - baseTimestamp;
-        byte[][] headerKeys = headerKeys(headers);
         long body = 1L + Varints.sizeOf(timestampDelta) + Varints.sizeOf(count);
         body += Varints.sizeOf(keyLength) + Math.max(0, keyLength);
         body += (long) Varints.sizeOf(valueLength) + Math.max(0, valueLength);
-        body += headersSize(headers, headerKeys);
+        body += headersSize(headers, access);
         long newSize = size + Varints.sizeOf(body) + body;
         if (newSize > maxSizeBytes) {
             return false;
@@ -177,7 +201,7 @@ public final class BatchBuilder {
         at = Varints.put(bytes, at, count);
         at = putBytes(at, key, keyAt, keyLength);
         at = putBytes(at, value, valueAt, valueLength);
-        at = putHeaders(at, headers, headerKeys);
+        at = putHeaders(at, headers, access);
         if (at != newSize) {
             throw new IllegalStateException("the record ends at byte " + at + ", but its computed end is " + newSize);
         }
@@ -191,7 +215,10 @@ public final class BatchBuilder {
     private void ensureCapacity(int needed) {
         if (needed > bytes.length) {
             long doubled = Math.max(needed, 2L * bytes.length);
-            bytes = Arrays.copyOf(bytes, (int) Math.min(doubled, maxSizeBytes));
+            byte[] larger = arrays.take((int) Math.min(doubled, maxSizeBytes));
+            System.arraycopy(bytes, 0, larger, 0, size);
+            arrays.recycle(bytes);
+            bytes = larger;
         }
     }
 
@@ -204,39 +231,49 @@ public final class BatchBuilder {
         return target + length;
     }
 
-    private int putHeaders(int at, List<RecordHeader> headers, byte[][] keys) {
-        int target = Varints.put(bytes, at, keys.length);
-        for (int i = 0; i < keys.length; i++) {
-            target = putBytes(target, keys[i], 0, keys[i].length);
-            ByteBuffer value = headers.get(i).value();
-            if (value == null) {
-                target = Varints.put(bytes, target, -1);
-            } else {
-                target = Varints.put(bytes, target, value.remaining());
-                value.get(value.position(), bytes, target, value.remaining());
-                target += value.remaining();
-            }
+    private <H> int putHeaders(int at, List<H> headers, HeaderAccess<H> access) {
+        int target = Varints.put(bytes, at, headers.size());
+        for (int i = 0; i < headers.size(); i++) {
+            H header = headers.get(i);
+            int valueLength = access.valueLength(header);
+            target = Varints.put(bytes, putText(target, access.key(header)), valueLength);
+            access.copyValue(header, bytes, target);
+            target += Math.max(0, valueLength);
         }
         return target;
     }
 
-    private static byte[][] headerKeys(List<RecordHeader> headers) {
-        if (headers.isEmpty()) {
-            return NO_HEADER_KEYS;
+    private int putText(int at, String text) {
+        if (!isAscii(text)) {
+            byte[] encoded = text.getBytes(StandardCharsets.UTF_8);
+            return putBytes(at, encoded, 0, encoded.length);
         }
-        byte[][] keys = new byte[headers.size()][];
-        for (int i = 0; i < keys.length; i++) {
-            keys[i] = headers.get(i).key().getBytes(StandardCharsets.UTF_8);
+        int target = Varints.put(bytes, at, text.length());
+        for (int i = 0; i < text.length(); i++) {
+            bytes[target++] = (byte) text.charAt(i);
         }
-        return keys;
+        return target;
     }
 
-    private static long headersSize(List<RecordHeader> headers, byte[][] keys) {
-        long total = Varints.sizeOf(keys.length);
-        for (int i = 0; i < keys.length; i++) {
-            ByteBuffer value = headers.get(i).value();
-            total += (long) Varints.sizeOf(keys[i].length) + keys[i].length;
-            total += value == null ? Varints.sizeOf(-1) : (long) Varints.sizeOf(value.remaining()) + value.remaining();
+    private static boolean isAscii(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) > 0x7f) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static <H> long headersSize(List<H> headers, HeaderAccess<H> access) {
+        long total = Varints.sizeOf(headers.size());
+        for (int i = 0; i < headers.size(); i++) {
+            String key = access.key(headers.get(i));
+            int keyLength = isAscii(key) ? key.length() : key.getBytes(StandardCharsets.UTF_8).length;
+            int valueLength = access.valueLength(headers.get(i));
+            total += (long) Varints.sizeOf(keyLength)
+                    + keyLength
+                    + Varints.sizeOf(valueLength)
+                    + Math.max(0, valueLength);
         }
         return total;
     }

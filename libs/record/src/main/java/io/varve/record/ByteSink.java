@@ -18,6 +18,12 @@ final class ByteSink extends OutputStream {
         this.bytes = new byte[Math.min(limit, Math.max(INITIAL_BYTES_MIN, expectedBytes))];
     }
 
+    /** Writes into the given array until it needs a larger one. */
+    ByteSink(byte[] initial) {
+        this.limit = Integer.MAX_VALUE;
+        this.bytes = initial;
+    }
+
     int size() {
         return size;
     }

@@ -15,6 +15,7 @@ public final class Batch {
 
     private final Object content;
     private final int recordCount;
+    private final int sizeBytes;
     private final long deadlineNanos;
     private final long expectedEndOffset;
 
@@ -33,6 +34,9 @@ public final class Batch {
 
     /** Attempts that a connection may still read bytes for. The content is released at 0, never before. */
     int openFlights;
+
+    /** The round in which it was sealed, until its first attempt ends. */
+    Rounds.@Nullable Round round;
 
     int attempts;
     int epochsRefused;
@@ -54,6 +58,12 @@ public final class Batch {
 
     /** @param expectedEndOffset the offset that the first record must get (T25); a condition needs idempotence */
     public Batch(Object content, int recordCount, long deadlineNanos, long expectedEndOffset) {
+        this(content, recordCount, 0, deadlineNanos, expectedEndOffset);
+    }
+
+    /** @param sizeBytes what the batch adds to the size of a round */
+    public Batch(Object content, int recordCount, int sizeBytes, long deadlineNanos, long expectedEndOffset) {
+        this.sizeBytes = sizeBytes;
         this.expectedEndOffset = expectedEndOffset;
         this.content = content;
         this.recordCount = recordCount;
@@ -66,6 +76,10 @@ public final class Batch {
 
     public int recordCount() {
         return recordCount;
+    }
+
+    int sizeBytes() {
+        return sizeBytes;
     }
 
     public boolean isConditional() {

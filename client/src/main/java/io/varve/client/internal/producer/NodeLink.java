@@ -2,6 +2,8 @@
 package io.varve.client.internal.producer;
 
 import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.Set;
 
 /** What the core knows of its stream to a node. <i>Confined to the core's thread.</i> */
 final class NodeLink {
@@ -15,7 +17,25 @@ final class NodeLink {
         RESETTING
     }
 
+    /** With fewer unanswered batches, a batch that is not full is sent without waiting for a round. */
+    static final int LOADED_BATCHES = 16;
+
     final int node;
+    final Rounds rounds = new Rounds();
+
+    // These sets say which partitions to examine, in order of arrival. An entry may be out of date.
+
+    /** Partitions whose open batch waits for its linger time. None is due before {@link #lingerEndNanos}. */
+    final Set<PartitionQueue> lingering = new LinkedHashSet<>();
+
+    /** Partitions whose open batch waits for a round. */
+    final Set<PartitionQueue> gathering = new LinkedHashSet<>();
+
+    /** Partitions that wait for the stream to take more. */
+    final Set<PartitionQueue> blocked = new LinkedHashSet<>();
+
+    long lingerEndNanos = PartitionQueue.NEVER;
+    int unanswered;
     State state = State.DOWN;
     int failures;
     long retryAtNanos;
@@ -42,6 +62,22 @@ final class NodeLink {
 
     NodeLink(int node) {
         this.node = node;
+    }
+
+    boolean isWritable(long now) {
+        return state == State.READY && now >= holdUntilNanos;
+    }
+
+    boolean isLoaded() {
+        return unanswered >= LOADED_BATCHES;
+    }
+
+    /** Returns when the next round is due, which may be in the past. */
+    long nextRoundNanos() {
+        if (gathering.isEmpty() || state != State.READY) {
+            return PartitionQueue.NEVER;
+        }
+        return isLoaded() ? Math.max(holdUntilNanos, rounds.nextNanos()) : holdUntilNanos;
     }
 
     void owes(SendAttempt flight) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.producer;
 
+import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -19,6 +20,10 @@ final class NodeLinks {
 
     NodeLink to(int node) {
         return links.computeIfAbsent(node, NodeLink::new);
+    }
+
+    Collection<NodeLink> all() {
+        return links.values();
     }
 
     /** Returns when the link to a node may be used again, if that is only a matter of time. */

@@ -65,6 +65,11 @@ final class PartitionQueue {
         return !admitted.isEmpty() || !waiting.isEmpty() || openDueNanos != NEVER;
     }
 
+    /** Returns whether there is an open batch, and no batch is waiting or in flight ahead of it. */
+    boolean isOpenBatchNext() {
+        return openDueNanos != NEVER && waiting.isEmpty() && inFlight == 0;
+    }
+
     /** The first admitted batch that has to be sent (again), if nothing behind it is under way: else it would overtake. */
     @Nullable
     Batch nextUnsent() {
@@ -140,8 +145,7 @@ final class PartitionQueue {
     /** The attempt no longer counts. Returns false if it had not counted before. */
     boolean land(SendAttempt flight) {
         Batch batch = flight.batch();
-        flight.ended = true;
-        batch.openFlights--;
+        flight.end();
         if (batch.flight != flight) {
             return false;
         }
@@ -208,7 +212,7 @@ final class PartitionQueue {
         return (int) (((long) sequence + count) & Integer.MAX_VALUE);
     }
 
-    /** The next time at which something happens here by itself, after {@code now}. */
+    /** Returns the next timeout or retry after {@code now}. The leader's link keeps the linger time. */
     long nextDeadline(long now, long linkRetryAtNanos) {
         long next = NEVER;
         for (Batch b : admitted) {
@@ -220,7 +224,6 @@ final class PartitionQueue {
         if (head != null) {
             next = earlier(next, head.deadlineNanos(), now);
         }
-        next = earlier(next, openDueNanos, now);
         next = earlier(next, openDeadlineNanos, now);
         if (hasWork() || awaitingMetadata) {
             next = earlier(next, retryAtNanos, now);

@@ -6,9 +6,11 @@ import io.varve.client.Outcome;
 import io.varve.client.internal.Backoff;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +35,11 @@ public final class ProducerCore {
     private final Outcomes outcomes;
     private final LeaderChanges leaderChanges;
     private final BatchRefusals refusals;
+    private final BatchDispatcher dispatcher;
+
+    /** Partitions that have begun to linger since the last flush. A producer that is short of memory flushes often. */
+    private final Set<PartitionQueue> unflushed = new LinkedHashSet<>();
+
     private int rotation;
     private @Nullable ErrorDetails closedBy;
 
@@ -55,12 +62,13 @@ public final class ProducerCore {
         this.port = port;
         this.outcomes = new Outcomes(settings, port, identity);
         this.leaderChanges = new LeaderChanges(settings, outcomes, identity, alarm);
+        this.dispatcher = new BatchDispatcher(settings, port, identity, links, outcomes, alarm);
         this.refusals = new BatchRefusals(settings, outcomes, identity, alarm);
     }
 
     /** When {@link #tick} has something to do at the latest; {@code Long.MAX_VALUE} for never. */
     public long nextDeadlineNanos() {
-        return alarm.atNanos();
+        return Math.min(alarm.atNanos(), dispatcher.nextDeadlineNanos());
     }
 
     // ---- events ----
@@ -86,21 +94,20 @@ public final class ProducerCore {
             outcomes.abandon(queue, abandonedBy);
             return;
         }
+        if (openDueNanos > now && openDueNanos != PartitionQueue.NEVER) {
+            unflushed.add(queue);
+        }
         if (queue.awaitingMetadata && queue.hasWork() && now >= queue.retryAtNanos) {
             ask(queue);
         }
-        pump(queue, now);
+        dispatcher.pump(queue, now);
         alarm.at(queue.nextDeadline(now, links.nextChanceNanos(queue.leader, now)));
     }
 
     /** Open batches linger no longer. */
     public void flush(long now) {
-        for (PartitionQueue queue : queues) {
-            if (queue.openDueNanos != PartitionQueue.NEVER) {
-                queue.openDueNanos = now;
-                pump(queue, now);
-            }
-        }
+        unflushed.forEach(queue -> dispatcher.endLinger(queue, now));
+        unflushed.clear();
         settle(now);
     }
 
@@ -156,7 +163,7 @@ public final class ProducerCore {
         NodeLink link = links.to(node);
         if (link.state != NodeLink.State.RESETTING) {
             link.state = NodeLink.State.READY;
-            pumpAll(now);
+            dispatcher.drain(link, now);
             settle(now);
         }
     }
@@ -210,7 +217,7 @@ public final class ProducerCore {
         PartitionQueue queue = flight.queue;
         if (queue.land(flight)) {
             queue.failures = 0;
-            links.to(flight.node).failures = 0;
+            flight.link.failures = 0;
             flight.batch().settled = true;
             flight.batch().baseOffset = baseOffset;
             flight.batch().logAppendTimeMs = logAppendTimeMs;
@@ -240,11 +247,18 @@ public final class ProducerCore {
         settle(now);
     }
 
-    /** Time passed. Cheap before {@link #nextDeadlineNanos}. */
+    /** Time has passed, or a group of events has ended. Only a timeout or a retry makes it examine all partitions. */
     public void tick(long now) {
-        if (closedBy != null || now < alarm.atNanos()) {
+        if (closedBy != null) {
             return;
         }
+        if (now >= alarm.atNanos()) {
+            expireAndRetry(now);
+        }
+        dispatcher.tick(now);
+    }
+
+    private void expireAndRetry(long now) {
         alarm.clear();
         links.resetSilent(now);
         for (PartitionQueue queue : queues) {
@@ -264,6 +278,7 @@ public final class ProducerCore {
     /** Gives up on everything. Attempts under way still end through {@link #nodeDown} or their results. */
     public void abort(ErrorDetails error) {
         closedBy = error;
+        dispatcher.close();
         for (PartitionQueue queue : queues) {
             outcomes.takeOpen(queue);
             for (Batch b : queue.admitted) {
@@ -291,7 +306,7 @@ public final class ProducerCore {
         for (PartitionQueue queue : queues) {
             if (queue.openDueNanos != PartitionQueue.NEVER) {
                 outcomes.takeOpen(queue);
-                pump(queue, now);
+                dispatcher.pump(queue, now);
             }
         }
     }
@@ -325,97 +340,12 @@ public final class ProducerCore {
 
     // ---- sending ----
 
-    private void pump(PartitionQueue queue, long now) {
-        if (closedBy != null
-                || queue.awaitingMetadata
-                || queue.leader == 0
-                || now < queue.retryAtNanos
-                || !queue.hasWork()) {
-            return;
-        }
-        NodeLink link = links.to(queue.leader);
-        if (link.state == NodeLink.State.DOWN && now >= link.retryAtNanos) {
-            link.state = NodeLink.State.CONNECTING;
-            port.connect(link.node);
-        }
-        while (link.state == NodeLink.State.READY && now >= link.holdUntilNanos) {
-            Batch batch = choose(queue, now);
-            if (batch == null) {
-                return;
-            }
-            send(queue, batch, link, now);
-        }
-    }
-
-    private @Nullable Batch choose(PartitionQueue queue, long now) {
-        if (queue.broken || (queue.inFlight > 0 && queue.flightNode != queue.leader)) {
-            return null;
-        }
-        if (settings.idempotent() && identity.spent()) {
-            // P40: only what may be stored already goes on, under its old sequence, to learn whether it is.
-            return queue.holdsUnknown() ? queue.nextUnsent() : null;
-        }
-        Batch again = queue.nextUnsent();
-        if (again != null) {
-            return again;
-        }
-        if (!queue.mayAdmit(settings.maxInFlight())) {
-            return null;
-        }
-        if (settings.idempotent() && !identity.present()) {
-            if (identity.ask(now)) {
-                port.allocateProducerId();
-            }
-            return null;
-        }
-        // What comes while the leader is busy with one batch gathers for the next. Full batches wait for nobody.
-        if (queue.waiting.isEmpty() && queue.openDueNanos <= now && queue.inFlight == 0) {
-            outcomes.takeOpen(queue);
-        }
-        Batch next = queue.waiting.peek();
-        while (next != null && next.settled) {
-            queue.admitted.add(queue.waiting.remove());
-            outcomes.deliver(queue);
-            next = queue.waiting.peek();
-        }
-        if (next == null || (next.isConditional() && !queue.admitted.isEmpty())) { // T28: it goes alone.
-            return null;
-        }
-        queue.admit(queue.waiting.remove(), settings.idempotent() ? identity : null);
-        return next;
-    }
-
-    private void send(PartitionQueue queue, Batch batch, NodeLink link, long now) {
-        if (queue.topicId == null) {
-            throw new IllegalStateException("partition " + queue.topic() + "-" + queue.partition() + ": leader "
-                    + queue.leader + " is known, but not the topic's id");
-        }
-        SendAttempt flight = new SendAttempt(queue, batch, queue.topicId, now);
-        batch.attempts++;
-        batch.openFlights++;
-        batch.flight = flight;
-        queue.inFlight++;
-        queue.flightNode = link.node;
-        if (!port.send(link.node, flight)) {
-            link.state = NodeLink.State.BUSY;
-        }
-        if (settings.acknowledged()) {
-            link.owes(flight);
-            alarm.at(now + settings.requestTimeoutNanos());
-            alarm.at(batch.deadlineNanos());
-        } else {
-            queue.land(flight);
-            batch.settled = true;
-            outcomes.deliver(queue);
-        }
-    }
-
     private void pumpAll(long now) {
         // Starts elsewhere each time, so that one busy partition does not starve those behind it.
         int size = queues.size();
         rotation = size == 0 ? 0 : (rotation + 1) % size;
         for (int i = 0; i < size; i++) {
-            pump(queues.get((rotation + i) % size), now);
+            dispatcher.pump(queues.get((rotation + i) % size), now);
         }
     }
 
@@ -426,7 +356,7 @@ public final class ProducerCore {
             outcomes.giveUpUnknown(queue);
         }
         outcomes.deliver(queue);
-        pump(queue, now);
+        dispatcher.pump(queue, now);
     }
 
     /** Replaces a spent epoch as soon as nothing of unknown fate is outstanding on any partition (P40). */

@@ -6,7 +6,7 @@ import java.util.UUID;
 /** One attempt to send a batch. The connection owes the core exactly one end for it: a result, or its loss. */
 public final class SendAttempt {
     final PartitionQueue queue;
-    final int node;
+    final NodeLink link;
     final long sentNanos;
 
     /** The connection has said what became of it, or is gone. */
@@ -16,11 +16,11 @@ public final class SendAttempt {
     private final UUID topicId;
     private final int leaderEpoch;
 
-    SendAttempt(PartitionQueue queue, Batch batch, UUID topicId, long sentNanos) {
+    SendAttempt(PartitionQueue queue, NodeLink link, Batch batch, UUID topicId, long sentNanos) {
         this.queue = queue;
         this.batch = batch;
         this.topicId = topicId;
-        this.node = queue.leader;
+        this.link = link;
         this.leaderEpoch = queue.leaderEpoch;
         this.sentNanos = sentNanos;
     }
@@ -40,6 +40,16 @@ public final class SendAttempt {
     /** The epoch of the leader that it is meant for; 0 for none. */
     public int leaderEpoch() {
         return leaderEpoch;
+    }
+
+    void end() {
+        ended = true;
+        link.unanswered--;
+        batch.openFlights--;
+        if (batch.round != null) {
+            batch.round.answered();
+            batch.round = null;
+        }
     }
 
     boolean counts() {

@@ -3,6 +3,7 @@ package io.varve.client.internal.send;
 
 import io.varve.client.internal.Daemons;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -45,8 +46,9 @@ final class Callbacks {
     }
 
     /** Runs what was handed in, for a bounded time unless called from user code. */
-    void close(Duration patience) {
-        executor.shutdown();
+    void close(CompletableFuture<Void> senderEnded, Duration patience) {
+        // After an earlier shutdown, the sender would run its last callbacks itself, on the event loop.
+        var unused = senderEnded.thenRun(executor::shutdown);
         if (!isCurrentThread()) {
             try {
                 executor.awaitTermination(patience.toNanos(), TimeUnit.NANOSECONDS);

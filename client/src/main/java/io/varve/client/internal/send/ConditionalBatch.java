@@ -3,13 +3,13 @@ package io.varve.client.internal.send;
 
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
+import io.varve.client.Header;
 import io.varve.client.RecordMetadata;
 import io.varve.client.SendCallback;
 import io.varve.client.VarveException;
 import io.varve.client.internal.Errors;
 import io.varve.record.BatchBuilder;
 import io.varve.record.Murmur2;
-import io.varve.record.RecordHeader;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -24,10 +24,11 @@ final class ConditionalBatch implements SendCallback {
             long timestampMs,
             byte @Nullable [] key,
             byte @Nullable [] value,
-            List<RecordHeader> headers) {
+            List<Header> headers) {
 
         long sizeUpperBound() {
-            return BatchBuilder.sizeUpperBound(key == null ? 0 : key.length, value == null ? 0 : value.length, headers);
+            return BatchBuilder.sizeUpperBound(
+                    key == null ? 0 : key.length, value == null ? 0 : value.length, headers, ClientHeaders.ACCESS);
         }
     }
 

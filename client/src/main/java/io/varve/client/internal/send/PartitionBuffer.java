@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.send;
 
+import io.varve.client.Header;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
-import io.varve.record.RecordHeader;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Set;
@@ -39,6 +39,7 @@ final class PartitionBuffer {
     }
 
     private static final int FIRST_BYTES = 4096;
+    private static final int FIRST_RECORDS = 16;
 
     final String topic;
     final int partition;
@@ -52,6 +53,8 @@ final class PartitionBuffer {
     private boolean queued; // guarded by this: the sender will look
     private boolean closed; // guarded by this
     private int expectedBytes = FIRST_BYTES; // guarded by this
+    private int expectedRecords = FIRST_RECORDS; // guarded by this
+    private int firstBytesLimit = Integer.MAX_VALUE; // guarded by this
     private int unanswered; // guarded by this: sealed batches without an outcome
     private long turnBytes; // guarded by this: sealed since records were last told to move
 
@@ -76,7 +79,7 @@ final class PartitionBuffer {
             long timestampMs,
             byte @Nullable [] key,
             byte @Nullable [] value,
-            List<RecordHeader> headers,
+            List<Header> headers,
             Object waiter,
             int recordBytes,
             int batchBytes,
@@ -109,15 +112,16 @@ final class PartitionBuffer {
             turnBytes = 0;
             return Append.MOVE;
         }
-        int firstBytes = Math.min(batchBytes, Math.max(expectedBytes, recordBytes));
+        int wantedBytes = choice == Choice.GIVEN ? Math.min(expectedBytes, firstBytesLimit) : expectedBytes;
+        int firstBytes = Math.min(batchBytes, Math.max(wantedBytes, recordBytes));
         // Records without a key fill one batch at a time, which must not be hurried off half way for want of room.
         int takenBytes = choice == Choice.GIVEN ? firstBytes : batchBytes;
         if (!reserve(takenBytes, reservedBytes)) {
             return Append.NEEDS_ROOM;
         }
         giveBack(reservedBytes, takenBytes);
-        BatchBuilder builder = new BatchBuilder(codec, batchBytes, firstBytes);
-        RecordBatch next = new RecordBatch(this, builder, batchBytes, takenBytes, System.nanoTime());
+        BatchBuilder builder = new BatchBuilder(codec, batchBytes, firstBytes, budget.arrays);
+        RecordBatch next = new RecordBatch(this, builder, batchBytes, takenBytes, expectedRecords, System.nanoTime());
         if (!next.tryAppend(timestampMs, key, value, headers, waiter)) {
             budget.release(takenBytes);
             return Append.TOO_LARGE;
@@ -133,8 +137,9 @@ final class PartitionBuffer {
      * @param batchBytes the limit of the batch. That much has been reserved, and is taken over
      */
     synchronized Append append(ConditionalBatch records, int batchBytes) {
-        BatchBuilder builder = new BatchBuilder(codec, batchBytes, batchBytes);
-        RecordBatch batch = new RecordBatch(this, builder, batchBytes, batchBytes, System.nanoTime());
+        BatchBuilder builder = new BatchBuilder(codec, batchBytes, batchBytes, budget.arrays);
+        RecordBatch batch =
+                new RecordBatch(this, builder, batchBytes, batchBytes, records.items.size(), System.nanoTime());
         batch.expectedEndOffset = records.expectedEndOffset;
         for (ConditionalBatch.Item item : records.items) {
             if (closed || !batch.tryAppend(item.timestampMs(), item.key(), item.value(), item.headers(), records)) {
@@ -150,9 +155,19 @@ final class PartitionBuffer {
         return Append.DONE_LOOK;
     }
 
-    /** The open batch goes as soon as it can. */
-    synchronized void hurry() {
+    /**
+     * Limits the memory with which a batch begins, so that new batches on all partitions take at most half of it. The rest
+     * lets older batches grow, which saves the nodes far more than the copies cost.
+     */
+    synchronized void shareMemoryWith(int partitionCount) {
+        firstBytesLimit =
+                (int) Math.min(Integer.MAX_VALUE, Long.highestOneBit(budget.totalBytes() / 2 / partitionCount));
+    }
+
+    /** The open batch goes as soon as it can. Returns whether there is any batch for the sender to look at. */
+    synchronized boolean hurry() {
         hurried = open != null;
+        return hurried || !full.isEmpty();
     }
 
     /** Whether the sender is not yet about to look; it is afterwards. */
@@ -204,7 +219,8 @@ final class PartitionBuffer {
         budget.release(batch.reservedBytes - size);
         batch.reservedBytes = size;
         // The next one will be about as large: growing a buffer costs copies.
-        expectedBytes = size + size / 8;
+        expectedBytes = 2 * Integer.highestOneBit(size - 1);
+        expectedRecords = batch.count() + batch.count() / 8 + 1;
         full.add(batch);
         unanswered++;
         turnBytes += size;

@@ -11,6 +11,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * ones. <i>Thread-safe.</i>
  */
 final class ProducerBuffer {
+    final ArrayPool arrays;
+
     private final long totalBytes;
     private final AtomicLong usedBytes = new AtomicLong();
     private final ReentrantLock lock = new ReentrantLock();
@@ -20,6 +22,8 @@ final class ProducerBuffer {
 
     ProducerBuffer(long totalBytes) {
         this.totalBytes = totalBytes;
+        // Without the extra quarter, a producer whose memory is exhausted could keep no array.
+        this.arrays = new ArrayPool(totalBytes + totalBytes / 4, usedBytes::get);
     }
 
     long totalBytes() {
@@ -90,6 +94,7 @@ final class ProducerBuffer {
 
     /** Sends everybody away who waits, now and later. */
     void close() {
+        arrays.close();
         lock.lock();
         try {
             closed = true;

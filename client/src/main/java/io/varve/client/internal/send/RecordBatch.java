@@ -2,8 +2,8 @@
 package io.varve.client.internal.send;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.varve.client.ErrorDetails;
+import io.varve.client.Header;
 import io.varve.client.RecordMetadata;
 import io.varve.client.VarveException;
 import io.varve.client.internal.Connections;
@@ -12,7 +12,6 @@ import io.varve.client.internal.producer.Batch;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
-import io.varve.record.RecordHeader;
 import io.varve.record.RecordLabel;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -30,8 +29,6 @@ import org.jspecify.annotations.Nullable;
  * thread.</i>
  */
 final class RecordBatch {
-    private static final int FIRST_RECORDS = 16;
-
     /** In a failure's metadata: the place in the batch, from 0, of the record that it is about. */
     private static final String RECORD = "recordIndex";
 
@@ -57,12 +54,19 @@ final class RecordBatch {
     private final int limitBytes;
 
     /** For each record a future or a callback. */
-    private Object[] waiters = new Object[FIRST_RECORDS];
+    private Object[] waiters;
 
-    private long[] timestampsMs = new long[FIRST_RECORDS];
+    private final TimestampRuns timestamps = new TimestampRuns();
     private @Nullable ByteBuf bytes;
 
-    RecordBatch(PartitionBuffer origin, BatchBuilder builder, int limitBytes, long reservedBytes, long openedNanos) {
+    RecordBatch(
+            PartitionBuffer origin,
+            BatchBuilder builder,
+            int limitBytes,
+            long reservedBytes,
+            int expectedRecords,
+            long openedNanos) {
+        this.waiters = new Object[expectedRecords];
         this.origin = origin;
         this.topic = origin.topic;
         this.partition = origin.partition;
@@ -81,21 +85,16 @@ final class RecordBatch {
     }
 
     boolean tryAppend(
-            long timestampMs,
-            byte @Nullable [] key,
-            byte @Nullable [] value,
-            List<RecordHeader> headers,
-            Object waiter) {
-        if (!builder.tryAppend(timestampMs, key, value, headers)) {
+            long timestampMs, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers, Object waiter) {
+        if (!builder.tryAppend(timestampMs, key, value, headers, ClientHeaders.ACCESS)) {
             return false;
         }
         int index = builder.count() - 1;
         if (index == waiters.length) {
             waiters = Arrays.copyOf(waiters, index * 2);
-            timestampsMs = Arrays.copyOf(timestampsMs, index * 2);
         }
         waiters[index] = waiter;
-        timestampsMs[index] = timestampMs;
+        timestamps.add(timestampMs);
         return true;
     }
 
@@ -108,14 +107,14 @@ final class RecordBatch {
     }
 
     /** The batch as it goes over the wire under the core's sequence. The reference stays here. */
-    ByteBuf bytes(Batch batch, boolean transactional) {
+    ByteBuf bytes(Batch batch, boolean transactional, ArrayPool arrays) {
         ByteBuf built = bytes;
         if (built == null) {
             ByteBuffer b = builder.build(batch.producerId(), batch.producerEpoch(), batch.sequence());
             if (transactional) {
                 BatchHeader.setProducer(b, 0, batch.producerId(), batch.producerEpoch(), batch.sequence(), true);
             }
-            built = Unpooled.wrappedBuffer(b.array(), b.arrayOffset(), b.limit());
+            built = arrays.wrap(b.array(), b.limit());
             bytes = built;
             return built;
         }
@@ -145,15 +144,25 @@ final class RecordBatch {
         }
     }
 
+    /** Returns whether reporting the outcome can run code of the application. */
+    boolean hasCallbacks() {
+        for (int i = 0; i < builder.count(); i++) {
+            if (!(waiters[i] instanceof Waiters.Blocking)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     void complete(long baseOffset, long logAppendTimeMs) {
         origin.answered(); // first: whoever is told may send at once
-        for (int i = 0; i < builder.count(); i++) {
-            RecordMetadata metadata = new RecordMetadata(
-                    topic,
-                    partition,
-                    baseOffset < 0 ? RecordMetadata.NO_OFFSET : baseOffset + i,
-                    logAppendTimeMs >= 0 ? logAppendTimeMs : timestampsMs[i]);
-            Waiters.stored(waiters[i], metadata);
+        for (int run = 0; run < timestamps.runs(); run++) {
+            long timestampMs = logAppendTimeMs >= 0 ? logAppendTimeMs : timestamps.timestampMs(run);
+            int end = timestamps.start(run + 1);
+            for (int i = timestamps.start(run); i < end; i++) {
+                long offset = baseOffset < 0 ? RecordMetadata.NO_OFFSET : baseOffset + i;
+                Waiters.stored(waiters[i], topic, partition, offset, timestampMs);
+            }
         }
         done.complete(null);
     }
@@ -206,9 +215,9 @@ final class RecordBatch {
 
     private int refused(Map<String, String> said) {
         String timestamp = said.get("timestampMs");
-        for (int i = 0; i < builder.count(); i++) {
-            if (Long.toString(timestampsMs[i]).equals(timestamp)) {
-                return i;
+        for (int run = 0; run < timestamps.runs(); run++) {
+            if (Long.toString(timestamps.timestampMs(run)).equals(timestamp)) {
+                return timestamps.start(run);
             }
         }
         return -1;

@@ -2,12 +2,16 @@
 package io.varve.client.internal.send;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.util.concurrent.DefaultEventExecutor;
+import io.netty.util.concurrent.EventExecutor;
 import io.varve.client.Acks;
+import io.varve.client.Codec;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
 import io.varve.client.VarveException;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Cluster;
+import io.varve.client.internal.Daemons;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.InternalErrors;
@@ -31,22 +35,22 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives the core: its thread takes messages, tells the core the time, and does what the core asks for. <i>Confined to
- * its thread</i>, but for what posts.
+ * Drives the core: it takes messages, tells the core the time, and does what the core asks for. Its thread is the
+ * connections' event loop, which saves two hand-offs per batch, so it must never block. Only a producer that compresses
+ * has a thread of its own. <i>Confined to its thread</i>, except for the methods that post.
  */
-final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.SenderPort, Runnable {
+final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.SenderPort, Mailbox.Owner {
     private static final Logger log = LoggerFactory.getLogger(Sender.class);
 
     /** A node that was asked to answer in the request timeout gets this much longer before the stream is broken. */
     private static final Duration ANSWER_GRACE = Duration.ofSeconds(2);
-
-    private static final long IDLE_PAUSE_NANOS = Duration.ofHours(1).toNanos();
 
     private final ClientContext context;
     private final ProducerSettings settings;
@@ -59,7 +63,8 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     private final ProducerCore core;
     private final TopicDiscovery discovery;
     private final @Nullable TransactionCalls transactions;
-    private final Mailbox<Runnable> mailbox = new Mailbox<>();
+    private final Mailbox mailbox;
+    private final Completions completions;
     private final Map<Integer, ProduceCall> streams = new HashMap<>();
     private final List<RecordBatch> looked = new ArrayList<>();
     private final AtomicBoolean hurrying = new AtomicBoolean();
@@ -86,6 +91,10 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         this.room = room;
         this.counts = counts;
         this.topics = topics;
+        this.completions = new Completions(callbacks, budget, incomplete);
+        this.mailbox = settings.codec() == Codec.NONE
+                ? new Mailbox(context.connections().loop(), this)
+                : onOwnThread(context.threadName("compressor"), this);
         CoreSettings limits = new CoreSettings(
                 settings.idempotent(),
                 settings.acks() != Acks.NONE,
@@ -110,8 +119,16 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         return incomplete;
     }
 
-    Mailbox<Runnable> mailbox() {
+    private static Mailbox onOwnThread(String name, Mailbox.Owner owner) {
+        EventExecutor thread = new DefaultEventExecutor(Daemons.named(name));
+        Mailbox mailbox = new Mailbox(thread, owner);
+        var unused = mailbox.ended.thenApply(ended -> thread.shutdownGracefully(0, 0, TimeUnit.SECONDS));
         return mailbox;
+    }
+
+    void start() {
+        mailbox.start();
+        mailbox.post(discovery::start);
     }
 
     // ---- messages: any thread ----
@@ -192,9 +209,14 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         }
     }
 
-    /** Gives up on everything, and ends the thread. */
+    /** Gives up on everything. */
     void stop(ErrorDetails why) {
         mailbox.post(() -> shutDown(why));
+    }
+
+    /** Completes when the sender has stopped, and the callback thread has all outcomes. */
+    CompletableFuture<Void> ended() {
+        return mailbox.ended;
     }
 
     @Override
@@ -224,30 +246,18 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     // ---- the thread ----
 
     @Override
-    public void run() {
-        try {
-            discovery.start();
-            while (!stopped) {
-                Runnable message = mailbox.take();
-                if (message != null) {
-                    message.run();
-                    continue;
-                }
-                long now = System.nanoTime();
-                core.tick(now);
-                long next = core.nextDeadlineNanos();
-                mailbox.await(next == Long.MAX_VALUE ? IDLE_PAUSE_NANOS : next - now);
-            }
-        } catch (RuntimeException | Error e) {
-            breakDown(e);
-        }
+    public long endOfTurn() {
+        core.tick(System.nanoTime());
+        completions.endOfTurn();
+        return core.nextDeadlineNanos();
     }
 
     /**
      * A broken invariant, or a library that does not fit: this producer goes on no further, and whoever waits hears why. What
      * is broken may break the orderly end as well, so that nobody's answer depends on it.
      */
-    private void breakDown(Throwable cause) {
+    @Override
+    public void breakDown(Throwable cause) {
         log.error(
                 "a producer of client {} hit a fatal error, and all its pending records fail",
                 context.settings().clientId(),
@@ -258,6 +268,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         } catch (RuntimeException | Error e) {
             log.error("the producer could not shut down cleanly after the fatal error", e);
         }
+        completions.endOfTurn();
         room.close(why);
         topics.values().forEach(topic -> discovery.failUnrouted(topic, why));
         VarveException error = Exceptions.of(why.withOutcome(Outcome.INDETERMINATE));
@@ -295,6 +306,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         return new Batch(
                 batch,
                 batch.count(),
+                batch.sizeBytes(),
                 batch.openedNanos + settings.deliveryTimeout().toNanos(),
                 batch.expectedEndOffset);
     }
@@ -345,6 +357,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
             return;
         }
         stopped = true;
+        mailbox.close();
         transactionEnded.complete(null);
         room.close(why);
         topics.values().forEach(TopicBuffers::close);
@@ -407,7 +420,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
             throw new IllegalStateException("cannot send a batch to node " + node + ": there is no stream to it");
         }
         RecordBatch batch = (RecordBatch) flight.batch().content();
-        ByteBuf bytes = batch.bytes(flight.batch(), transactions != null);
+        ByteBuf bytes = batch.bytes(flight.batch(), transactions != null, budget.arrays);
         counts.batchesSent.increment();
         counts.bytesSent.add(bytes.readableBytes());
         if (flight.batch().attempts() > 1) {
@@ -448,34 +461,20 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     public void complete(Batch batch, long baseOffset, long logAppendTimeMs) {
         RecordBatch records = (RecordBatch) batch.content();
         counts.recordsSent.add(batch.recordCount());
-        callbacks.run(() -> {
-            leave(records);
-            records.complete(baseOffset, logAppendTimeMs);
-            incomplete.remove(records);
-        });
+        completions.stored(records, baseOffset, logAppendTimeMs);
     }
 
     @Override
     public void fail(Batch batch, ErrorDetails error) {
         RecordBatch records = (RecordBatch) batch.content();
         counts.recordsFailed.add(batch.recordCount());
-        VarveException exception = Exceptions.of(records.blame(error));
-        callbacks.run(() -> {
-            leave(records);
-            records.fail(exception);
-            incomplete.remove(records);
-        });
+        completions.failed(records, Exceptions.of(records.blame(error)));
     }
 
     @Override
     public void release(Batch batch) {
         RecordBatch records = (RecordBatch) batch.content();
         records.releaseBytes();
-        leave(records);
-    }
-
-    /** Room comes back before the callbacks run, which may send; and not while they wait to run, or they would pile up. */
-    private void leave(RecordBatch records) {
         if (records.leave()) {
             budget.release(records.reservedBytes);
         }

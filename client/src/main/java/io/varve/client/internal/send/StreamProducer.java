@@ -4,7 +4,6 @@ package io.varve.client.internal.send;
 import io.varve.client.Acks;
 import io.varve.client.ConditionalAppend;
 import io.varve.client.ErrorCode;
-import io.varve.client.Header;
 import io.varve.client.Outcome;
 import io.varve.client.PartitionInfo;
 import io.varve.client.Producer;
@@ -17,7 +16,6 @@ import io.varve.client.Transaction;
 import io.varve.client.VarveException;
 import io.varve.client.errors.SerializationException;
 import io.varve.client.internal.ClientContext;
-import io.varve.client.internal.Daemons;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.ProducerSettings;
@@ -26,7 +24,6 @@ import io.varve.proto.v1.GetServerInfoRequest;
 import io.varve.proto.v1.MetadataServiceGrpc;
 import io.varve.proto.v1.PartitionMetadata;
 import io.varve.proto.v1.TopicMetadata;
-import io.varve.record.RecordHeader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -55,7 +52,6 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
     private final Callbacks callbacks;
     private final Map<String, TopicBuffers> topics = new ConcurrentHashMap<>();
     private final Sender sender;
-    private final Thread thread;
     private final AtomicBoolean closed = new AtomicBoolean();
     private final @Nullable ProducerTransactions<K, V> transactions;
     private volatile boolean conditionsSupported;
@@ -85,10 +81,8 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
                         callbacks,
                         settings.deliveryTimeout(),
                         (record, callback) -> buffer(record, callback, false));
-        this.thread = Daemons.named(name).newThread(sender);
-        sender.mailbox().readBy(thread);
         context.opened(this);
-        thread.start();
+        sender.start();
     }
 
     @Override
@@ -112,7 +106,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
     @Override
     public RecordMetadata sendSync(ProducerRecord<K, V> record) {
         callbacks.forbid("sendSync");
-        CompletableFuture<RecordMetadata> future = new CompletableFuture<>();
+        CompletableFuture<RecordMetadata> future = new Waiters.Blocking();
         VarveException error = take(record, future, true);
         if (error != null) {
             throw error;
@@ -204,7 +198,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
                     timestampMs(record),
                     TopicBuffers.copy(key == null ? null : keySerde.serialize(record.topic(), key)),
                     TopicBuffers.copy(value == null ? null : valueSerde.serialize(record.topic(), value)),
-                    headers(record.headers()));
+                    record.headers());
         } catch (RuntimeException e) {
             throw notSerialized(record.topic(), e);
         }
@@ -243,7 +237,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
             return notSerialized(topic, e);
         }
         VarveException error = buffers(topic)
-                .add(record.partition(), timestampMs(record), key, value, headers(record.headers()), waiter, hurry);
+                .add(record.partition(), timestampMs(record), key, value, record.headers(), waiter, hurry);
         if (error != null) {
             counts.recordsFailed.increment();
         }
@@ -256,12 +250,6 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
                 ? known
                 : topics.computeIfAbsent(
                         topic, name -> new TopicBuffers(name, settings.batchSizeBytes(), budget, room, sender));
-    }
-
-    private static List<RecordHeader> headers(List<Header> headers) {
-        return headers.isEmpty()
-                ? List.of()
-                : headers.stream().map(h -> RecordHeader.of(h.key(), h.value())).toList();
     }
 
     private static VarveException notSerialized(String topic, RuntimeException e) {
@@ -305,8 +293,9 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
 
     private void hurry(TopicBuffers topic) {
         for (PartitionBuffer buffer : topic.partitions()) {
-            buffer.hurry();
-            sender.look(buffer);
+            if (buffer.hurry()) {
+                sender.look(buffer);
+            }
         }
     }
 
@@ -373,7 +362,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
                 }
             }
             sender.stop(TopicBuffers.closed());
-            thread.join(THREADS_END.toMillis());
+            await(sender.ended(), System.nanoTime(), THREADS_END.toNanos());
         } catch (InterruptedException e) {
             sender.stop(TopicBuffers.closed());
             Thread.currentThread().interrupt();
@@ -381,7 +370,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
             if (transactions != null) {
                 transactions.shutDown(TopicBuffers.closed());
             }
-            callbacks.close(THREADS_END);
+            callbacks.close(sender.ended(), THREADS_END);
             context.closed(this);
         }
     }

@@ -3,6 +3,7 @@ package io.varve.client.internal.send;
 
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
+import io.varve.client.Header;
 import io.varve.client.Outcome;
 import io.varve.client.VarveException;
 import io.varve.client.internal.DeliveryTime;
@@ -13,7 +14,6 @@ import io.varve.client.internal.send.PartitionBuffer.Choice;
 import io.varve.proto.v1.TopicMetadata;
 import io.varve.record.BatchBuilder;
 import io.varve.record.Murmur2;
-import io.varve.record.RecordHeader;
 import io.varve.record.RecordLabel;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -72,7 +72,7 @@ final class TopicBuffers {
             long timestampMs,
             byte @Nullable [] key,
             byte @Nullable [] value,
-            List<RecordHeader> headers,
+            List<Header> headers,
             Object waiter,
             boolean hurry) {
         PartitionBuffer[] known = partitions;
@@ -171,7 +171,7 @@ final class TopicBuffers {
             long timestampMs,
             byte @Nullable [] key,
             byte @Nullable [] value,
-            List<RecordHeader> headers,
+            List<Header> headers,
             Object waiter,
             boolean hurry,
             boolean forced) {
@@ -237,7 +237,7 @@ final class TopicBuffers {
     }
 
     /** Returns why the topic's configs do not allow a record, or null if they do. */
-    private @Nullable ErrorDetails refusal(long timestampMs, byte @Nullable [] key, List<RecordHeader> headers) {
+    private @Nullable ErrorDetails refusal(long timestampMs, byte @Nullable [] key, List<Header> headers) {
         if (key == null && compacted) {
             return withoutKey();
         }
@@ -270,6 +270,9 @@ final class TopicBuffers {
         PartitionBuffer[] now = before == null ? new PartitionBuffer[count] : Arrays.copyOf(before, count);
         for (int i = had; i < count; i++) {
             now[i] = factory.create(i);
+        }
+        for (PartitionBuffer buffer : now) {
+            buffer.shareMemoryWith(count);
         }
         if (before == null) {
             sticky.set(ThreadLocalRandom.current().nextInt(count));
@@ -322,8 +325,9 @@ final class TopicBuffers {
         return routed;
     }
 
-    private static int sizeUpperBound(byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers) {
-        return BatchBuilder.sizeUpperBound(key == null ? 0 : key.length, value == null ? 0 : value.length, headers);
+    private static int sizeUpperBound(byte @Nullable [] key, byte @Nullable [] value, List<Header> headers) {
+        return BatchBuilder.sizeUpperBound(
+                key == null ? 0 : key.length, value == null ? 0 : value.length, headers, ClientHeaders.ACCESS);
     }
 
     private ErrorDetails tooLarge(String what, int neededBytes, int limitBytes) {
@@ -382,7 +386,7 @@ final class TopicBuffers {
             long timestampMs,
             byte @Nullable [] key,
             byte @Nullable [] value,
-            List<RecordHeader> headers,
+            List<Header> headers,
             Object waiter,
             long reservedBytes,
             boolean hurry) {}

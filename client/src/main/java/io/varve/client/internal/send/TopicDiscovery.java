@@ -27,7 +27,7 @@ final class TopicDiscovery implements Cluster.News {
     }
 
     private final ClientContext context;
-    private final Mailbox<Runnable> mailbox;
+    private final Mailbox mailbox;
     private final ProducerCore core;
     private final Map<String, TopicBuffers> topics;
     private final BufferFactory buffers;
@@ -37,7 +37,7 @@ final class TopicDiscovery implements Cluster.News {
 
     TopicDiscovery(
             ClientContext context,
-            Mailbox<Runnable> mailbox,
+            Mailbox mailbox,
             ProducerCore core,
             Map<String, TopicBuffers> topics,
             BufferFactory buffers,

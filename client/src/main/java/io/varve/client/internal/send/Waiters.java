@@ -14,16 +14,19 @@ final class Waiters {
 
     private Waiters() {}
 
-    static void stored(Object waiter, RecordMetadata metadata) {
+    /** The future of a blocking send. The application never sees it, so completing it only wakes a thread. */
+    static final class Blocking extends CompletableFuture<RecordMetadata> {}
+
+    static void stored(Object waiter, String topic, int partition, long offset, long timestampMs) {
         if (waiter instanceof SendCallback callback) {
             try {
-                callback.onCompletion(metadata, null);
+                callback.onAcknowledged(topic, partition, offset, timestampMs);
             } catch (RuntimeException | Error e) {
                 // A stranger's code: its failure, of whatever kind, must not keep others from being told.
-                log.warn("the send callback of a record stored in {} threw an exception", metadata.topicPartition(), e);
+                log.warn("the send callback of a record stored in {}-{} threw an exception", topic, partition, e);
             }
         } else {
-            future(waiter).complete(metadata);
+            future(waiter).complete(new RecordMetadata(topic, partition, offset, timestampMs));
         }
     }
 

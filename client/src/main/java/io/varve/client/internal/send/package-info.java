@@ -1,6 +1,7 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Implements the producer. It collects records into batches on the callers' threads, and drives the producer's state
- * machine with one sender thread, one stream per node and one callback thread. It may depend on any {@code internal}
+ * machine on an event loop, with one stream per node and one callback thread. It may depend on any {@code internal}
  * package.
  */
 @NullMarked

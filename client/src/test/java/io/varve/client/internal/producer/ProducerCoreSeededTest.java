@@ -48,7 +48,8 @@ class ProducerCoreSeededTest {
     }
 
     private static ProducerSimulation run(long seed, boolean idempotent) {
-        ProducerSimulation s = new ProducerSimulation(seed, 1 + (int) (seed % 4), idempotent);
+        // Only many partitions load a node enough for rounds.
+        ProducerSimulation s = new ProducerSimulation(seed, seed % 5 == 0 ? 150 : 1 + (int) (seed % 4), idempotent);
         for (int i = 0; i < 1_500; i++) {
             s.step();
             s.endResets();

@@ -3,7 +3,9 @@ package io.varve.client.internal.producer;
 
 import io.varve.client.ErrorDetails;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** Writes down what the core asks for. */
 final class RecordingPort implements ProducerPort {
@@ -12,12 +14,17 @@ final class RecordingPort implements ProducerPort {
     final List<String> told = new ArrayList<>();
     final List<Batch> released = new ArrayList<>();
     final List<Batch> open = new ArrayList<>();
+    final Map<Integer, Batch> openByPartition = new HashMap<>();
     boolean full;
 
     @Override
     public void seal(String topic, int partition, List<Batch> into) {
         into.addAll(open);
         open.clear();
+        Batch own = openByPartition.remove(partition);
+        if (own != null) {
+            into.add(own);
+        }
     }
 
     @Override
