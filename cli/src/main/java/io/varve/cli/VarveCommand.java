@@ -45,7 +45,24 @@ import picocli.CommandLine.ScopeType;
         name = "varve",
         versionProvider = VersionCommand.Text.class,
         description = "Run, use and administer Varve, a replicated commit log.",
-        subcommands = {
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  # Watch a three-node cluster survive the loss of a leader.",
+            "  varve demo",
+            "  # Start a local cluster, then write and read a record.",
+            "  varve local up",
+            "  varve topic create hello",
+            "  echo world | varve produce hello",
+            "  varve consume hello",
+            "",
+            "A command connects to the cluster that -b, --profile or VARVE_BOOTSTRAP selects. Otherwise it uses the"
+                    + " profile in use, then the running local cluster, then localhost:7171, 7271 or 7371 (the ports of"
+                    + " docker-compose.yml).",
+            "",
+            "Run `varve help COMMAND` for a command's options and examples."
+        })
+public final class VarveCommand implements Runnable {
+    private static final List<Class<?>> SUBCOMMANDS = List.of(
             DemoCommand.class,
             LocalCommand.class,
             TopicCommand.class,
@@ -73,25 +90,8 @@ import picocli.CommandLine.ScopeType;
             LauncherCommands.Debug.class,
             VersionCommand.class,
             CompletionCommand.class,
-            HelpCommand.class
-        },
-        footerHeading = "%nExamples:%n",
-        footer = {
-            "  # Watch a three-node cluster survive the loss of a leader.",
-            "  varve demo",
-            "  # Start a local cluster, then write and read a record.",
-            "  varve local up",
-            "  varve topic create hello",
-            "  echo world | varve produce hello",
-            "  varve consume hello",
-            "",
-            "A command connects to the cluster that -b, --profile or VARVE_BOOTSTRAP selects. Otherwise it uses the"
-                    + " profile in use, then the running local cluster, then localhost:7171, 7271 or 7371 (the ports of"
-                    + " docker-compose.yml).",
-            "",
-            "Run `varve help COMMAND` for a command's options and examples."
-        })
-public final class VarveCommand implements Runnable {
+            HelpCommand.class);
+
     private final Console console;
 
     @Option(
@@ -126,7 +126,7 @@ public final class VarveCommand implements Runnable {
     }
 
     /** What went wrong is told by the command itself, once. VARVE_DEBUG lets libraries speak, too. */
-    private static void quietenLibraries() {
+    static void quietenLibraries() {
         if (System.getenv("VARVE_DEBUG") == null) {
             System.setProperty("slf4j.internal.verbosity", "ERROR");
             java.util.logging.LogManager.getLogManager().reset();
@@ -135,7 +135,7 @@ public final class VarveCommand implements Runnable {
 
     /** Runs one command line and returns its exit code. */
     public static int run(Console console, String... args) {
-        CommandLine command = commandLine(console);
+        CommandLine command = commandLine(console, subcommandsFor(args));
         boolean json = asksForJson(args);
         try {
             checkDecoded(args);
@@ -180,8 +180,25 @@ public final class VarveCommand implements Runnable {
         return failure.status().code();
     }
 
+    /** Building the parsers of all commands would be most of a short command's work, so one that is named first stands alone. */
+    private static List<Class<?>> subcommandsFor(String[] args) {
+        for (Class<?> subcommand : SUBCOMMANDS) {
+            if (args.length > 0
+                    && subcommand != HelpCommand.class
+                    && subcommand.getAnnotation(Command.class).name().equals(args[0])) {
+                return List.of(subcommand);
+            }
+        }
+        return SUBCOMMANDS;
+    }
+
     static CommandLine commandLine(Console console) {
+        return commandLine(console, SUBCOMMANDS);
+    }
+
+    private static CommandLine commandLine(Console console, List<Class<?>> subcommands) {
         CommandLine command = new CommandLine(VarveCommand.class, new ConsoleFactory(console));
+        subcommands.forEach(command::addSubcommand);
         // What users write is data, also where it begins with an @.
         command.setExpandAtFiles(false);
         command.registerConverter(Path.class, new PathOption(console.environment()));
