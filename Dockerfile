@@ -2,7 +2,7 @@
 # Builds an image with a Varve node and the varve command, from a checkout or from an unpacked release archive:
 #   docker build -t varve .
 # The base can be any image with Java 17 or later and bash. If Varve is already built, nothing else is downloaded.
-ARG BASE_IMAGE=eclipse-temurin:17-jre
+ARG BASE_IMAGE=eclipse-temurin:25-jre
 
 # Begin of the build stage. The copy of this file in a release archive omits it.
 # The stage uses the output of ./mvnw -Dquickly package if it exists. Otherwise it builds the sources, and first installs a
@@ -16,7 +16,7 @@ RUN /src/distribution/src/build/image-tree "${TREE}" /installation
 
 FROM ${BASE_IMAGE}
 COPY --from=build /installation /opt/varve/
-# Creates the varve user, the storage directory, and the CDS archives that shorten start-up.
+# Creates the varve user, the storage directory, and the start-up caches.
 RUN groupadd --gid 7171 varve \
     && useradd --uid 7171 --gid varve --no-create-home --home-dir /var/lib/varve --shell /usr/sbin/nologin varve \
     && install -d -o varve -g varve -m 0700 /var/lib/varve \

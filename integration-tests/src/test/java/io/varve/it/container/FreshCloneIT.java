@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code docker compose up -d} in a checkout in which nothing has been built. */
+/** {@code docker compose up -d} in a checkout in which nothing has been built, on a base image with Java 17. */
 @EnabledIf(value = "io.varve.it.container.ContainerEngine#isThere", disabledReason = ContainerEngine.MISSING)
 @Timeout(1800)
 class FreshCloneIT {
@@ -27,7 +27,7 @@ class FreshCloneIT {
             ln -s "$JDK" files/opt/jdk
             ln -s "$("$SOURCES/mvnw" -v | sed -n 's/.*Maven home: *//p')" files/opt/maven
             ln -s "$REPOSITORY" files/root/.m2/repository
-            docker create --name "$VARVE_BUILD_IMAGE" "$BASE" true
+            docker create --name "$VARVE_BUILD_IMAGE" "$VARVE_BASE_IMAGE" true
             trap 'docker rm "$VARVE_BUILD_IMAGE"' EXIT
             # Debian's JDK consists partly of links, some of which lead nowhere.
             (cd files && find -L opt root -type f -print0 | tar -ch --null -T -) | docker cp - "$VARVE_BUILD_IMAGE:/"
@@ -52,10 +52,10 @@ class FreshCloneIT {
         Map<String, String> variables = new HashMap<>(ComposeCluster.environment(Ports.run(ComposeCluster.PORTS)));
         variables.put("VARVE_IMAGE", name);
         variables.put("VARVE_BUILD_IMAGE", name + "-builder");
+        variables.put("VARVE_BASE_IMAGE", ContainerEngine.java17Image());
         var compose = new ComposeProject(ContainerEngine.compose().command(), name, Map.copyOf(variables));
         variables.put("COMPOSE_PROJECT_NAME", name);
         variables.put("SOURCES", ComposeProject.SOURCES.toString());
-        variables.put("BASE", ContainerEngine.baseImage());
         variables.put("JDK", System.getProperty("java.home"));
         variables.put(
                 "REPOSITORY",

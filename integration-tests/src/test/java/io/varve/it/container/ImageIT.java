@@ -60,6 +60,9 @@ class ImageIT {
                 assertThat(user.getStdout().strip()).as("user id").isNotEqualTo("0");
                 ExecResult java = node.execInContainer("cat", "/proc/1/cmdline");
                 assertThat(java.getStdout().split("\0")).contains("-Xmx384m", "-XX:MaxDirectMemorySize=384m");
+                assertThat(node.execInContainer("cat", "/proc/1/maps").getStdout())
+                        .contains("/opt/varve/archives/node-");
+                assertThat(node.getLogs()).doesNotContain("WARNING:", "[warning]", "[error]");
 
                 assertThat(stop(node)).as("exit code").isZero();
             }
@@ -121,6 +124,35 @@ class ImageIT {
                     .withStartupCheckStrategy(new OneShotStartupCheckStrategy())
                     .start();
             assertThat(command.getLogs()).contains("--partitions");
+        }
+    }
+
+    @Test
+    void shouldStartQuietlyWithoutACacheThatIsUnsuitableDamagedOrStale() throws Exception {
+        try (GenericContainer<?> machine = new GenericContainer<>(ContainerEngine.IMAGE)) {
+            machine.withCreateContainerCmdModifier(
+                            create -> create.withUser("root").withEntrypoint("sleep", "infinity"))
+                    .start();
+
+            ExecResult checked = machine.execInContainer("bash", "-exc", """
+                    expected=$(VARVE_ARCHIVES=/nonexistent varve version)
+                    starts() { [ "$(VARVE_JAVA_OPTS="$* -Xlog:class+load:file=/tmp/classes" varve version 2>&1)" = "$expected" ]; }
+                    loaded_from() { grep -q "io.varve.cli.Console source: $1" /tmp/classes; }
+                    starts; loaded_from shared
+                    starts -XX:+UseG1GC -Xmx1g; loaded_from shared
+                    starts -XX:-UseCompressedOops; loaded_from file
+                    starts -Xshare:off; loaded_from file
+
+                    mkdir /tmp/damaged
+                    cp /opt/varve/archives/cli-* /tmp/damaged
+                    seq 100000 | dd of="$(find /tmp/damaged -type f ! -name '*.cksum')" bs=1M seek=1 conv=notrunc
+                    VARVE_ARCHIVES=/tmp/damaged starts; loaded_from file
+
+                    touch /opt/varve/lib/varve-client-*.jar
+                    starts; loaded_from file
+                    """);
+
+            assertThat(checked.getExitCode()).as(checked.getStderr()).isZero();
         }
     }
 

@@ -31,7 +31,7 @@ class PackagesIT {
             stop() { node=$(cat /var/lib/varve/.lock) && kill $node && tail --pid=$node -f /dev/null; }
             """;
 
-    private final GenericContainer<?> machine = new GenericContainer<>(ContainerEngine.baseImage());
+    private final GenericContainer<?> machine = new GenericContainer<>(ContainerEngine.java17Image());
 
     @BeforeEach
     void start() {
@@ -62,7 +62,7 @@ class PackagesIT {
         assertThat(runAsSomebody("varve consume new && varve local down")).startsWith("hello\n");
 
         runAsSomebody("test -d .local/share/varve/node-3");
-        runAsSomebody("timeout 240 bash -c 'until ls .cache/varve/classes-*/node.jsa; do sleep 0.5; done'");
+        runAsSomebody("timeout 240 bash -c 'until ls .cache/varve/classes-*/node-*.jsa; do sleep 0.5; done'");
         runAsSomebody("tar xzf /data.tar.gz && varve local up --dir old");
         assertThat(runAsSomebody("varve consume old -b localhost:7171 | sort -n | tr '\\n' ' ' | sha256sum"))
                 .isEqualTo(run("seq 1000 | tr '\\n' ' ' | sha256sum"));

@@ -44,8 +44,7 @@ public final class NodeProcess implements AutoCloseable {
             "--enable-native-access=ALL-UNNAMED",
             "-Dsun.misc.unsafe.memory.access=allow",
             "-XX:-UsePerfData",
-            "-XX:+ExitOnOutOfMemoryError",
-            "-Xshare:auto");
+            "-XX:+ExitOnOutOfMemoryError");
 
     private static final List<String> FULL_SIZE = List.of("-Xms64m", "-Xmx256m", "-XX:MaxDirectMemorySize=256m");
 
