@@ -22,6 +22,7 @@ import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 import java.util.zip.CRC32C;
+import net.jpountz.lz4.LZ4Factory;
 
 /**
  * What this machine does with no protocol, no records and next to no code: blocks go over loopback to a leader and two
@@ -29,12 +30,15 @@ import java.util.zip.CRC32C;
  *
  * <pre>
  * flushed|written DIRECTORY KIB   six leaders, blocks of 1 MiB
+ * lz4 DIRECTORY KIB FILE          the same, flushed; the file's bytes are compressed, and decompressed once
+ * single DIRECTORY KIB            one leader, flushed; one KiB at a time, and the answer stands for its delivery
  * paced DIRECTORY KIB PER-SECOND  one leader, flushed; a block is what has become due
  * consume DIRECTORY KIB           a file in the page cache, by sendfile, with checksum and one copy
  * </pre>
  */
 final class BareCluster {
     private static final int BLOCK = 1 << 20;
+    private static final int LZ4_BLOCK = 64 << 10;
     private static final int LEADERS = 6;
     private static final int CACHED_BLOCKS = 256;
 
@@ -49,6 +53,8 @@ final class BareCluster {
         int kib = Integer.parseInt(args[2]);
         switch (args[0]) {
             case "flushed", "written" -> produce(directory, kib / 1024 / LEADERS, args[0].equals("flushed"));
+            case "lz4" -> compressed(directory, kib / 1024 / LEADERS, Files.readAllBytes(Path.of(args[3])));
+            case "single" -> single(leader(directory, true), kib);
             case "paced" -> paced(leader(directory, true), kib, 1_000_000_000 / Long.parseLong(args[3]));
             case "consume" -> consume(directory, kib / 1024);
             default -> throw new IllegalArgumentException(args[0]);
@@ -73,6 +79,47 @@ final class BareCluster {
         printSpeed(blocksEach * LEADERS, began);
     }
 
+    private static void compressed(Path directory, int blocksEach, byte[] text) throws Exception {
+        LZ4Factory lz4 = LZ4Factory.fastestInstance();
+        byte[] ring = new byte[text.length + LZ4_BLOCK];
+        for (int i = 0; i < ring.length; i++) {
+            ring[i] = text[i % text.length];
+        }
+        long began = System.nanoTime();
+        List<Thread> producers = new ArrayList<>();
+        for (int i = 0; i < LEADERS; i++) {
+            SocketChannel leader = leader(directory, true);
+            producers.add(start(() -> {
+                ByteBuffer block = ByteBuffer.allocateDirect(BLOCK);
+                byte[] packed = new byte[2 * LZ4_BLOCK];
+                byte[] unpacked = new byte[LZ4_BLOCK];
+                for (long left = (long) blocksEach * BLOCK; left > 0; ) {
+                    for (block.clear(); left > 0 && block.remaining() >= packed.length; left -= LZ4_BLOCK) {
+                        int bytes = lz4.fastCompressor().compress(ring, (int) (left % text.length), LZ4_BLOCK, packed, 0);
+                        lz4.safeDecompressor().decompress(packed, 0, bytes, unpacked, 0); // A leader validates records.
+                        block.put(packed, 0, bytes);
+                    }
+                    exchange(leader, block, block.position());
+                }
+            }));
+        }
+        for (Thread producer : producers) {
+            producer.join();
+        }
+        printSpeed(blocksEach * LEADERS, began);
+    }
+
+    private static void single(SocketChannel leader, int records) throws IOException {
+        ByteBuffer block = block();
+        long[] waited = new long[records];
+        for (int i = 0; i < records; i++) {
+            long began = System.nanoTime();
+            exchange(leader, block, 1024);
+            waited[i] = System.nanoTime() - began;
+        }
+        printLatency(waited);
+    }
+
     private static void paced(SocketChannel leader, int records, long intervalNanos) throws IOException {
         ByteBuffer block = block();
         long[] waited = new long[records];
@@ -88,7 +135,11 @@ final class BareCluster {
                 waited[next] = now - began - next * intervalNanos;
             }
         }
-        long[] warm = Arrays.stream(waited).skip(records / 4).sorted().toArray();
+        printLatency(waited);
+    }
+
+    private static void printLatency(long[] waited) {
+        long[] warm = Arrays.stream(waited).skip(waited.length / 4).sorted().toArray();
         System.out.printf(
                 Locale.ROOT, "{\"p50\": %.3f, \"p99\": %.3f}%n", warm[warm.length / 2] / 1e6, warm[warm.length * 99 / 100] / 1e6);
     }

@@ -90,6 +90,9 @@ final class KafkaLoad {
     private static void create(String servers, String topic, int partitions, int replicas, Map<String, String> configs)
             throws Exception {
         try (Admin admin = admin(servers)) {
+            while (admin.describeCluster().nodes().get().size() < replicas) {
+                Thread.sleep(50); // The nodes are still starting.
+            }
             List<Integer> nodes = admin.describeCluster().nodes().get().stream()
                     .map(Node::id)
                     .sorted()

@@ -52,9 +52,19 @@ class Cluster:
         self.processes[index].wait(60)
         self.processes[index] = self.launch(*self.commands[index])
 
-    def stop(self):
+    def revive(self) -> bool:
+        """Starts the nodes that are not running, and returns whether there were any."""
+        if not self.processes:
+            self.start()
+            return True
+        ended = [index for index, process in enumerate(self.processes) if process.poll() is not None]
+        for index in ended:
+            self.restart(index)
+        return bool(ended)
+
+    def stop(self, how=signal.SIGTERM):
         for process in self.processes:
-            process.send_signal(signal.SIGTERM)
+            process.send_signal(how)
         for process in self.processes:
             try:
                 process.wait(60)
@@ -90,7 +100,16 @@ def kafka_client(*arguments):
 
 @functools.cache
 def _attendant():
-    return subprocess.Popen(kafka_load("-Dlog4j2.level=off"), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    command = kafka_load("-Dlog4j2.level=off", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xms32m")
+    return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+
+
+def reset_attendant() -> None:
+    """Ends the JVM behind `ask`, which a failure may have left inside a command. The next call starts another."""
+    if _attendant.cache_info().currsize:
+        _attendant().kill()
+        _attendant().wait()
+        _attendant.cache_clear()
 
 
 def ask(*arguments):
@@ -123,9 +142,6 @@ class KafkaClient:
         return kafka_client("produce", self.servers, topic, row["records"], row["warmup"], row.get("size", 1024),
                             row.get("rate", 0), row.get("keys", 0), *configs)  # fmt: skip
 
-    def consume(self, topic, records):
-        return kafka_client("consume", self.servers, topic, records, records)
-
     def end(self, topic):
         return int(ask("end", self.servers, topic))
 
@@ -155,10 +171,6 @@ class VarveClient(KafkaClient):
                     "--rate", str(row.get("rate", 0)), "--keys", str(row.get("keys", 0)),
                     "--producers", str(row.get("producers", 1)), *more])  # fmt: skip
 
-    def consume(self, topic, records):
-        return run([f"{HOME}/varve", "bench", "consume", *self.own, "--topic", topic, "--records", str(records),
-                    "--warmup", str(records)])  # fmt: skip
-
 
 def fetch_kafka():
     coordinates = [f"org.apache.kafka:kafka_2.13:{KAFKA}", "org.apache.logging.log4j:log4j-core:2.24.3",
@@ -169,7 +181,7 @@ def fetch_kafka():
     with open(f"{LIB}/log4j2.properties", "w", encoding="utf-8") as logs:
         logs.write("appender.out.type = Console\nappender.out.name = out\nappender.out.layout.type = PatternLayout\n"
                    "rootLogger.level = ${sys:log4j2.level:-info}\nrootLogger.appenderRef.out.ref = out\n")  # fmt: skip
-    run(["javac", "-cp", f"{LIB}/*", "-d", f"{LIB}/classes", f"{HOME}/dev/bench/KafkaLoad.java",
+    run(["javac", "-proc:none", "-cp", f"{LIB}/*", "-d", f"{LIB}/classes", f"{HOME}/dev/bench/KafkaLoad.java",
          f"{HOME}/dev/bench/BareCluster.java"])  # fmt: skip
 
 
@@ -193,9 +205,10 @@ default.replication.factor=3
 min.insync.replicas=2
 offsets.topic.replication.factor=3
 group.initial.rebalance.delay.ms=0
-log.segment.delete.delay.ms=1000
+log.segment.delete.delay.ms=100
+log.initial.task.delay.ms=1000
 """)
-        run([*java, "kafka.tools.StorageTool", "format", "-t", "AAAAAAAAAAAAAAAAAAAAAQ", "-c", f"{home}/server.properties"])
+        run([*java, "-XX:TieredStopAtLevel=1", "kafka.tools.StorageTool", "format", "-t", "AAAAAAAAAAAAAAAAAAAAAQ", "-c", f"{home}/server.properties"])
         commands.append(([*java, "kafka.Kafka", f"{home}/server.properties"], home, f"{home}/log"))
     return Cluster(commands), ",".join(f"127.0.0.1:{port + i}" for i in (1, 2, 3))
 

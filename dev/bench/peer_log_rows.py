@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The workloads of the log rows of dev/bench/peer. logs/LogLoad.java explains their commands and options."""
+
+from dataclasses import dataclass, field, replace
+
+
+@dataclass(frozen=True)
+class Row:
+    title: str
+    figures: list[str]
+    workload: str
+    options: dict[str, int | str] = field(default_factory=dict)
+    partitions: int = 6
+    durability: str = "flushed"
+    # The client that drives Varve's nodes: "varve" is Varve's own, and "shared" is Kafka's.
+    client: str = "varve"
+    # The mode of BareCluster.java that gives the machine's limit.
+    bare: str | None = None
+    # The seconds of the uncounted run on each system.
+    warm_up: float = 2
+    # An estimate of the seconds that the row needs besides its load, to divide --minutes among the rows.
+    overhead: float = 20
+
+    @property
+    def writes(self) -> bool:
+        return self.workload in ("produce", "paced", "end-to-end", "backlog")
+
+    @property
+    def reads_backlog(self) -> bool:
+        return self.workload in ("consume", "backlog")
+
+    @property
+    def needs_memory(self) -> bool:
+        """Whether a run adds gigabytes to the page cache."""
+        return self.workload in ("produce", "backlog")
+
+    @property
+    def sends_lines(self) -> bool:
+        return "codec" in self.options
+
+    @property
+    def keeps_topic(self) -> bool:
+        """Whether all runs share a topic, because creating hundreds of partitions takes longer than a run."""
+        return self.partitions > 100
+
+
+TUNED = {"batch": 256 << 10, "linger": 10, "buffer": 128 << 20}
+PACED = {"rate": 2000, "linger": 0}
+KEYED = {"keys": 100_000}
+THROUGHPUT = ["MiB/s", "nodes", "client", "machine"]
+LATENCY = ["p50", "p99", "per_record", "client_per_record", "machine_per_record"]
+
+# The rows run in this order: the cold start before the warm-up, latencies before the rows that fill the page cache,
+# and the least important rows last, because they are dropped if the time runs out.
+ROWS = {
+    "restart": Row(
+        "Restart all three nodes", ["seconds", "serving", "cpu", "young", "young_nodes"], "restart", overhead=0
+    ),
+    "paced": Row("Produce 2,000 records/s of 1 KiB, linger 0", LATENCY, "paced", PACED, bare="paced", overhead=15),
+    "end-to-end": Row(
+        "From producer to consumer, one 1 KiB record at a time, Kafka's client on both",
+        LATENCY,
+        "end-to-end",
+        {"linger": 0},
+        partitions=1,
+        client="shared",
+        bare="single",
+        overhead=15,
+    ),
+    "backlog": Row(
+        "Read a backlog from the disk, and time 2,000 writes/s beside it",
+        ["p50", "p99", *THROUGHPUT, "disk"],
+        "backlog",
+        PACED,
+        overhead=10,
+    ),
+    "consume": Row(
+        "Consume 1 KiB records from the page cache, one consumer", THROUGHPUT, "consume", bare="consume", overhead=12
+    ),
+    "groups": Row(
+        "Four consumer groups read one topic at once", THROUGHPUT, "consume", {"groups": 4}, bare="consume", overhead=12
+    ),
+    "tuned": Row(
+        "Produce 1 KiB records, batches of 256 KiB, linger 10 ms", THROUGHPUT, "produce", TUNED, bare="flushed"
+    ),
+    "default": Row("Produce 1 KiB records, each client's defaults", THROUGHPUT, "produce", bare="flushed"),
+    "lz4": Row(
+        "Produce log lines with lz4, batches of 256 KiB, Kafka's client on both",
+        THROUGHPUT,
+        "produce",
+        TUNED | {"codec": "lz4"},
+        client="shared",
+        bare="lz4",
+    ),
+    "keyed-600": Row(
+        "Produce 1 KiB records with keys to 600 partitions, each client's defaults",
+        THROUGHPUT,
+        "produce",
+        KEYED,
+        partitions=600,
+        bare="flushed",
+        warm_up=6,
+        overhead=50,
+    ),
+    "default-shared": Row(
+        "Produce 1 KiB records, Kafka's client with its defaults on both",
+        THROUGHPUT,
+        "produce",
+        client="shared",
+        bare="flushed",
+    ),
+    "idle": Row("Idle, after load", ["percent", "memory"], "idle", overhead=0),
+    "small": Row(
+        "Produce 100 B records, batches of 256 KiB, linger 10 ms",
+        THROUGHPUT,
+        "produce",
+        TUNED | {"size": 100},
+        bare="flushed",
+    ),
+    "written": Row(
+        "Produce 1 KiB records, batches of 256 KiB, `durability=written` on Varve",
+        THROUGHPUT,
+        "produce",
+        TUNED,
+        durability="written",
+        bare="written",
+    ),
+    "keyed-6": Row(
+        "Produce 1 KiB records with keys to 6 partitions, each client's defaults",
+        THROUGHPUT,
+        "produce",
+        KEYED,
+        bare="flushed",
+    ),
+}
+DEFAULT = [name for name in ROWS if name != "keyed-6"]
+QUICK = ["restart", "paced", "end-to-end", "consume", "tuned", "default", "lz4", "keyed-600"]
+
+# Keys and a long linger give every partition of both systems the same records, in full batches.
+BACKLOG = replace(ROWS["tuned"], options=TUNED | KEYED | {"linger": 5000})
+
+# The mixed load before the steady rows, in seconds for each system. A minute of it uses the system's own client. The
+# last three steps write little, and take more than a minute for both systems together, so latency rows can follow.
+WARM_UP = [
+    (ROWS["tuned"], 3),
+    (ROWS["keyed-6"], 6),
+    (ROWS["default-shared"], 4),
+    (ROWS["consume"], 4),
+    # The JVM compiles what is called often, and small batches make the most calls for each byte.
+    (replace(ROWS["default"], options={"size": 100, "batch": 2048, "buffer": 1 << 20}), 18),
+    (replace(ROWS["paced"], options=PACED | KEYED | {"size": 100}), 17),
+    (ROWS["end-to-end"], 7),
+    (ROWS["paced"], 12),
+]

@@ -1,0 +1,235 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One run of a log row of dev/bench/peer: its topic, its preparation, its measurement and its check."""
+
+import argparse
+import contextlib
+import itertools
+import json
+import math
+import os
+import shlex
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+import peer_machine as machine
+from peer_generator import Generator
+from peer_log_rows import BACKLOG, ROWS, Row
+from peer_systems import LIB, Cluster, KafkaClient, VarveClient, ask, run
+from warm_memory import WarmMemory
+
+REPLICAS = 3
+# A run writes at most this much, so that its replicas fit into the warm memory. It is also the size of the backlog.
+MAX_BYTES = 1_500_000_000
+COLD_BYTES = 200_000_000
+# The time limit of a run that is meant to end at its byte limit.
+UNHURRIED_SECONDS = 90
+# CPU time is counted for this long after the last acknowledgement, to include writes that a node has deferred.
+TAIL_SECONDS = 0.25
+# The arguments of each mode of BareCluster.java: KiB, and a rate. Each run takes one or two seconds.
+BARE = {
+    "flushed": [614_400],
+    "written": [614_400],
+    "lz4": [1_228_800],
+    "consume": [2_048_000],
+    "paced": [4000, 2000],
+    "single": [2000],
+}
+
+
+@dataclass
+class Topic:
+    client: KafkaClient
+    name: str
+    row: Row
+    acknowledged: int = 0
+
+
+@dataclass
+class Measurement:
+    figures: dict[str, float]
+    # The thread groups of "nodes" and of "client".
+    profile: dict[str, dict[str, list[float]]]
+
+
+def pids(cluster: Cluster) -> list[int]:
+    return [process.pid for process in cluster.processes]
+
+
+def library(client: KafkaClient) -> str:
+    return "varve" if isinstance(client, VarveClient) else "kafka"
+
+
+def read_lines(path: str) -> bytes:
+    """Returns the lines of a file, or of the *.log files in a directory."""
+    files = sorted(Path(path).glob("*.log")) if os.path.isdir(path) else [Path(path)]
+    try:
+        lines = [line for file in files for line in file.read_bytes().splitlines() if line]
+    except OSError as error:
+        raise argparse.ArgumentTypeError(f"cannot read {error.filename}: {error.strerror}") from error
+    if not lines:
+        raise argparse.ArgumentTypeError(f"{path} has no lines; name a text file or a directory with *.log files")
+    return b"\n".join(lines)
+
+
+class Runner:
+    def __init__(
+        self, clients: list[KafkaClient], directory: str, memory: WarmMemory, asked: argparse.Namespace
+    ) -> None:
+        self.directory, self.memory, self.scale = directory, memory, asked.scale
+        self.clusters = {client.cluster for client in clients}
+        java_options = shlex.split(asked.client_java_options)
+        self.generators = {name: Generator(name, java_options) for name in set(map(library, clients))}
+        self.max_bytes = self.scaled(MAX_BYTES // 2 if asked.quick else MAX_BYTES)
+        self.numbers = itertools.count(1)
+        self.topics: list[Topic] = []
+        self.backlogs: dict[Cluster, Topic] = {}
+        # The time at which a run last filled the page cache.
+        self.filled_at = -math.inf
+        self.lines = Path(directory, "lines")
+        self.lines.write_bytes(asked.lines or b"")
+
+    def scaled(self, size: int) -> int:
+        return max(20_000_000, round(size * min(self.scale, 1)))
+
+    def create(self, client: KafkaClient, row: Row) -> Topic:
+        topic = Topic(client, f"log-{next(self.numbers)}", row)
+        client.create(topic.name, {"partitions": row.partitions, "durability": row.durability})
+        self.topics.append(topic)
+        if row.keeps_topic and client.name == "kafka":
+            ask("made", client.servers, topic.name, REPLICAS * row.partitions)
+        return topic
+
+    def delete(self, topic: Topic) -> None:
+        self.topics.remove(topic)
+        topic.client.delete(topic.name)
+
+    def delete_unused(self) -> None:
+        for topic in [topic for topic in self.topics if topic not in self.backlogs.values()]:
+            self.delete(topic)
+
+    def write_backlog(self, client: KafkaClient) -> None:
+        if client.cluster not in self.backlogs:
+            topic = self.create(client, BACKLOG)
+            self.run(client, BACKLOG, topic, UNHURRIED_SECONDS)
+            self.backlogs[client.cluster] = topic
+            machine.evict_segments(self.directory)
+            self.memory.hold(REPLICAS * self.max_bytes)
+
+    def preload_backlog(self, client: KafkaClient) -> None:
+        self.open(client, ROWS["consume"], None)
+        with self.memory.lent():
+            self.generators[library(client)].ask("preload")
+        self.close_and_check(client, None)
+
+    def prepare(self, needs_memory: bool) -> None:
+        """Lets the nodes delete the previous run's files, and takes their memory while it is still warm."""
+        machine.await_quiet(1.5 * min(self.scale, 1))
+        if needs_memory:
+            self.memory.hold(REPLICAS * self.max_bytes)
+        os.sync()
+
+    def open(self, client: KafkaClient, row: Row, topic: Topic | None) -> None:
+        generator = self.generators[library(client)]
+        servers = client.bootstrap if isinstance(client, VarveClient) else client.servers
+        options = {"servers": servers, "partitions": row.partitions, **row.options}
+        if row.sends_lines:
+            options["lines"] = self.lines
+        if topic:
+            generator.ask("writer", topic=topic.name, **options)
+        if row.reads_backlog:
+            generator.ask("readers", topic=self.backlogs[client.cluster].name, **options)
+        elif row.workload == "end-to-end":
+            generator.ask("readers", topic=topic.name, **options)
+
+    def close_and_check(self, client: KafkaClient, topic: Topic | None) -> None:
+        sent = self.generators[library(client)].ask("close")["sent"]
+        if topic:
+            topic.acknowledged += sent
+            stored = client.end(topic.name)
+            if stored != topic.acknowledged:
+                raise RuntimeError(f"{client.name} acknowledged {topic.acknowledged} records, but has {stored}")
+
+    def run(
+        self, client: KafkaClient, row: Row, topic: Topic | None, seconds: float, profile: bool = False
+    ) -> Measurement:
+        """Runs a workload once. The topic is the one that it writes to."""
+        self.open(client, row, topic)
+        if row.workload == "backlog" or row.keeps_topic:
+            machine.evict_segments(self.directory)
+        self.prepare(row.needs_memory)
+        measurement = self.measure(client, row, seconds, self.max_bytes, profile)
+        self.close_and_check(client, topic)
+        if row.needs_memory or row.reads_backlog:
+            self.filled_at = time.monotonic()
+        return measurement
+
+    def measure(self, client: KafkaClient, row: Row, seconds: float, max_bytes: int, profile: bool) -> Measurement:
+        generator = self.generators[library(client)]
+        parts = {"nodes": pids(client.cluster), "client": [generator.process.pid]}
+        bystanders = [pid for cluster in self.clusters - {client.cluster} for pid in pids(cluster)]
+
+        def counters() -> dict[str, float]:
+            used = {part: machine.process_seconds(ids) for part, ids in parts.items()}
+            other = machine.process_seconds(bystanders)
+            return used | {"other": other, "machine": machine.busy_seconds() - other, "disk": machine.bytes_from_disk()}
+
+        threads_before = {part: machine.threads(ids) for part, ids in parts.items()}
+        with self.memory.lent() if row.needs_memory else contextlib.nullcontext():
+            before = counters()
+            figures = generator.ask(row.workload, millis=round(1000 * seconds), bytes=max_bytes, **row.options)
+            if row.workload == "produce":
+                time.sleep(TAIL_SECONDS)
+            used = {name: value - before[name] for name, value in counters().items()}
+        threads = {part: machine.threads(ids) for part, ids in parts.items()}
+        names = {thread: name for name, thread in generator.ask("threads").items()} if profile else {}
+        shares = {part: machine.thread_shares(threads_before[part], threads[part], names) for part in parts}
+        if not figures["records"]:
+            raise RuntimeError(f"{client.name} delivered no record in {seconds:g} s")
+        if "MiB/s" in row.figures:
+            figures["MiB/s"] = figures["bytes"] / figures["duration"] / (1 << 20)
+            figures |= {part: 1e9 * used[part] / figures["bytes"] for part in ("nodes", "client", "machine")}
+            figures["disk"] = round(100 * used["disk"] / figures["bytes"])
+        else:
+            figures["per_record"] = 1000 * used["nodes"] / figures["records"]
+            figures |= {f"{part}_per_record": 1000 * used[part] / figures["records"] for part in ("client", "machine")}
+        figures |= {f"{part}_jit": shares[part].get("JIT", [0])[0] for part in parts}
+        figures["other_system_cores"] = used["other"] / figures["duration"]
+        return Measurement(figures, shares)
+
+    def restart(self, client: KafkaClient) -> Measurement:
+        """Measures the start of all nodes, and their first records. The profile covers the start."""
+        row, size = ROWS["tuned"], self.scaled(COLD_BYTES)
+        topic = self.create(client, row)
+        client.cluster.stop()
+        # The new processes need warm memory too.
+        self.prepare(needs_memory=True)
+        with self.memory.lent():
+            began = time.monotonic()
+            client.cluster.start()
+            ask("whole", client.servers, topic.name)
+            figures = {"seconds": time.monotonic() - began, "cpu": client.cluster.cpu_seconds()}
+            shares = machine.thread_shares({}, machine.threads(pids(client.cluster)), {})
+            self.open(client, row, topic)
+            figures["serving"] = time.monotonic() - began
+        first = self.measure(client, row, UNHURRIED_SECONDS, size, profile=False).figures
+        self.close_and_check(client, topic)
+        self.delete(topic)
+        self.filled_at = time.monotonic()
+        return Measurement(figures | {"young": first["MiB/s"], "young_nodes": first["nodes"]}, {"nodes": shares})
+
+    def bare(self, mode: str) -> dict[str, float]:
+        kib, *more = BARE[mode]
+        bulk = mode not in ("paced", "single")
+        kib = max(6144 if bulk else 100, round(kib * min(self.scale, 1)))
+        more += [self.lines] if mode == "lz4" else []
+        jars = [f"{LIB}/classes", *map(str, Path(LIB).glob("lz4-java-*.jar"))]
+        java = ["java", "--enable-native-access=ALL-UNNAMED", "-Dsun.misc.unsafe.memory.access=allow"]
+        bystanders = [pid for cluster in self.clusters for pid in pids(cluster)]
+        self.prepare(bulk and mode != "consume")
+        with self.memory.lent() if bulk else contextlib.nullcontext():
+            before = machine.busy_seconds() - machine.process_seconds(bystanders)
+            text, _ = run([*java, "-cp", ":".join(jars), "BareCluster", mode, self.directory, *map(str, [kib, *more])])
+            used = machine.busy_seconds() - machine.process_seconds(bystanders) - before
+        cost = {"machine": 1e9 * used / (kib * 1024)} if bulk else {"machine_per_record": 1000 * used / kib}
+        return json.loads(text) | cost
