@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.UUID;
 
 /** Data directories for tests. */
@@ -67,5 +68,16 @@ final class Directories {
         public synchronized void onRoll(long baseOffset) {
             heard.add("roll " + baseOffset);
         }
+    }
+
+    /** Returns settings with which one or two logs use the journal and soon reach all its limits. */
+    static JournalSettings smallJournal(Random random) {
+        return new JournalSettings(
+                1 + random.nextInt(2),
+                random.nextInt(8) * 1000,
+                12_000 + random.nextInt(20_000),
+                2 + random.nextInt(4),
+                random.nextInt(5) * 8000,
+                0);
     }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** Logs that are flushed together in the directory's journal, and what a power loss leaves of them. */
 class JournalTest {
     private static final LogSettings SETTINGS = LogSettings.DEFAULT;
-    private static final JournalSettings ALWAYS = new JournalSettings(1, 64 << 10, 16 << 10, 2, 32 << 10);
+    private static final JournalSettings ALWAYS = new JournalSettings(1, 64 << 10, 16 << 10, 2, 32 << 10, 0);
     private static final Path FIRST_FILE = Directories.ROOT.resolve("journal/00.journal");
     private static final LogId OTHER = new LogId(new UUID(1, 2), 1);
 

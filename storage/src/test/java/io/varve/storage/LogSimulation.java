@@ -53,14 +53,7 @@ final class LogSimulation {
                 .withIndexIntervalBytes(random.nextInt(400))
                 .withCompaction(
                         new CompactionSettings(random.nextBoolean(), 0, 0, Long.MAX_VALUE, random.nextInt(100)));
-        journal = random.nextBoolean()
-                ? JournalSettings.DEFAULT
-                : new JournalSettings(
-                        1 + random.nextInt(2),
-                        random.nextInt(8) * 1000,
-                        12_000 + random.nextInt(20_000),
-                        2 + random.nextInt(4),
-                        random.nextInt(5) * 8000);
+        journal = random.nextBoolean() ? JournalSettings.DEFAULT : Directories.smallJournal(random);
         rots = random.nextInt(3) == 0;
         rot = new LogRot(random, files);
         DataDirectory.format(files, Directories.ROOT, Directories.IDENTITY);

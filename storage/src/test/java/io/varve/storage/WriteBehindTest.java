@@ -21,7 +21,7 @@ class WriteBehindTest {
     private final SimFs files = new SimFs(1);
     private final StepExecutor pool = new StepExecutor(false);
     private final AtomicInteger tasks = new AtomicInteger();
-    private JournalSettings settings = new JournalSettings(1, 64 << 10, 4 << 20, 2, BUDGET_BYTES);
+    private JournalSettings settings = new JournalSettings(1, 64 << 10, 4 << 20, 2, BUDGET_BYTES, 0);
     private DataDirectory directory;
 
     WriteBehindTest() throws Exception {
@@ -154,9 +154,44 @@ class WriteBehindTest {
 
         assertThat(log(0).failure()).map(LogException::kind).contains(LogException.Kind.DISK_FULL);
         assertThat(values()).containsExactly("0:a", "1:b", "2:c");
-        files.setCapacityBytes(Long.MAX_VALUE);
         assertThat(pool.directly(() -> log(0).reopen())).isCompletedWithValue(3L);
         assertThat(deferredBytes()).isZero();
+    }
+
+    @Test
+    void shouldWriteTheBatchesOfAllLogsIntoTheReserveWhenTheDiskIsFull() throws Exception {
+        appendToEach(2, "a");
+        appendToEach(2, "b");
+        files.setCapacityBytes(files.usedBytes());
+
+        var flush = log(1).flush();
+        pool.drain();
+
+        assertThat(flush).isCompleted();
+        assertThat(deferredBytes()).isZero();
+    }
+
+    @Test
+    void shouldNotDeferOnADiskWithLittleRoomForTheReserve() throws Exception {
+        files.setCapacityBytes(files.usedBytes() + 2 * BUDGET_BYTES);
+
+        append("a", "b");
+
+        assertThat(deferredBytes()).isZero();
+        assertThat(files.list(JOURNAL)).containsExactly("00.journal");
+    }
+
+    @Test
+    void shouldKeepTheFileOfASmallSegmentComplete() throws Exception {
+        settings = JournalSettings.DEFAULT.withWriteBehindBytes(BUDGET_BYTES);
+        crashAndRestart();
+        appendToEach(20, "a");
+
+        append("b");
+        assertThat(deferredBytes()).isZero();
+
+        append("c".repeat(70_000), "d");
+        assertThat(deferredBytes()).isPositive();
     }
 
     @Test
@@ -177,7 +212,7 @@ class WriteBehindTest {
 
     @Test
     void shouldUseTheJournalOnlyWhileManyLogsReceiveBatches() throws Exception {
-        settings = new JournalSettings(4, 64 << 10, 16 << 20, 2, BUDGET_BYTES);
+        settings = new JournalSettings(4, 64 << 10, 16 << 20, 2, BUDGET_BYTES, 0);
         crashAndRestart();
         appendToEach(3, "a");
         assertThat(files.exists(JOURNAL)).isFalse();

@@ -209,6 +209,27 @@ public final class Journal {
         return usable && groupBytes <= settings.maxGroupBytes() && activeLogs.count() >= settings.fromLogs();
     }
 
+    /** Returns whether a segment of this size may be written behind the journal. */
+    public boolean defersWritesTo(long segmentBytes) {
+        return segmentBytes >= settings.writeBehindFromBytes() && wants(0);
+    }
+
+    /** Frees the reserved disk space, and has all logs write their deferred batches into it (P36). */
+    public void useReserve() {
+        if (writeBehind.releaseDiskSpace()) {
+            Map<LogId, Long> ends = new TreeMap<>();
+            writing.lock();
+            try {
+                all.forEach(file -> file.addEndsTo(ends));
+            } finally {
+                writing.unlock();
+            }
+            ends.forEach((id, end) -> {
+                var unused = logs.flush(id, end); // A log reports its own failure.
+            });
+        }
+    }
+
     /** Queues a turn without blocking. The turn may end on another thread before this returns. */
     public void submit(Turn turn) {
         queue.add(turn);
@@ -345,12 +366,16 @@ public final class Journal {
             spare.remove();
             next.extra(false);
         } else if (mustHaveRoom || mayGrowTo(all.size() + 1)) {
+            boolean extra = !mayGrowTo(all.size() + 1);
             next = create();
-            next.extra(all.size() > settings.files());
+            next.extra(extra);
         }
         if (next != null) {
             next.begin(lastSequence + 1);
             current = next;
+            if (!writeBehind.isReserved()) {
+                ioPool.execute(Step.WRITE, writeBehind::reserveDiskSpace);
+            }
         }
         return next;
     }
@@ -362,9 +387,7 @@ public final class Journal {
         }
         JournalFile created = JournalFile.create(files, directory.resolve("%02d".formatted(all.size()) + SUFFIX));
         all.add(created);
-        if (all.size() == 1) {
-            ioPool.execute(Step.WRITE, writeBehind::reserveDiskSpace);
-        }
+
         return created;
     }
 

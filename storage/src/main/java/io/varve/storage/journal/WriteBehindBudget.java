@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Limits the bytes that are durable in the journal and wait in memory to be written to their segments.
  *
- * <p>Recovery must write those bytes even if the disk has filled up (P36). The budget is therefore empty until a file of its size reserves the space,
- * and recovery begins by deleting that file.
+ * <p>Those bytes must be written even if the disk has filled up (P36). The budget is therefore available only while a file of its size
+ * reserves the space. That file is deleted when recovery begins, and when a segment finds no room.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -22,21 +22,29 @@ public final class WriteBehindBudget {
     private static final Logger LOG = LoggerFactory.getLogger(WriteBehindBudget.class);
     private static final int WRITE_BYTES = 64 << 10;
 
+    /** The reserve takes at most this fraction of the free space. */
+    private static final int FREE_SPACE_DIVISOR = 16;
+
     private final FileStore files;
+    private final Path directory;
     private final Path reserve;
     private final long limitBytes;
-    private final AtomicLong freeBytes = new AtomicLong();
+    private final AtomicLong freeBytes;
+    private volatile boolean reserved; // changed under this
+
     private boolean closed; // guarded by this
 
     WriteBehindBudget(FileStore files, Path journalDirectory, long limitBytes) {
         this.files = files;
         this.reserve = journalDirectory.resolve("reserve");
         this.limitBytes = limitBytes;
+        this.directory = journalDirectory;
+        this.freeBytes = new AtomicLong(limitBytes);
     }
 
     /** Takes {@code bytes} from the budget if it has that many. */
     public boolean tryAcquire(long bytes) {
-        return freeBytes.getAndUpdate(free -> free >= bytes ? free - bytes : free) >= bytes;
+        return reserved && freeBytes.getAndUpdate(free -> free >= bytes ? free - bytes : free) >= bytes;
     }
 
     public void release(long bytes) {
@@ -45,22 +53,31 @@ public final class WriteBehindBudget {
 
     /** Makes the budget available. If the space cannot be reserved, logs keep writing each batch to their segments. */
     synchronized void reserveDiskSpace() {
-        if (closed || limitBytes == 0) {
-            return;
-        }
-        try (StoreFile file = files.open(reserve, FileStore.Mode.REPLACE)) {
-            ByteBuffer zeros = ByteBuffer.allocate((int) Math.min(WRITE_BYTES, limitBytes));
-            for (long at = 0; at < limitBytes; at += zeros.capacity()) {
-                file.writeFully(zeros.clear(), at);
+        try {
+            if (closed || reserved || limitBytes == 0 || files.freeBytes(directory) / FREE_SPACE_DIVISOR < limitBytes) {
+                return;
             }
-            release(limitBytes);
+            try (StoreFile file = files.open(reserve, FileStore.Mode.REPLACE)) {
+                ByteBuffer zeros = ByteBuffer.allocate((int) Math.min(WRITE_BYTES, limitBytes));
+                for (long at = 0; at < limitBytes; at += zeros.capacity()) {
+                    file.writeFully(zeros.clear(), at);
+                }
+            }
+            reserved = true;
         } catch (IOException e) {
             LOG.warn("{} could not be written, so writes to many partitions will be slower: {}", reserve, e.toString());
             releaseDiskSpace();
         }
     }
 
-    void releaseDiskSpace() {
+    boolean isReserved() {
+        return reserved;
+    }
+
+    /** Suspends the budget, and returns whether it was available. */
+    synchronized boolean releaseDiskSpace() {
+        boolean was = reserved;
+        reserved = false;
         try {
             if (files.exists(reserve)) {
                 files.delete(reserve);
@@ -68,6 +85,7 @@ public final class WriteBehindBudget {
         } catch (IOException e) {
             LOG.warn("{} could not be deleted: {}", reserve, e.toString());
         }
+        return was;
     }
 
     /** No file is written after this returns. */

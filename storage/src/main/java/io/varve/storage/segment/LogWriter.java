@@ -119,7 +119,7 @@ final class LogWriter implements Runnable, Journal.Turn {
         Journal journal = state.home.journal();
         SegmentWriter writer = active;
         if (writer == null
-                || !journal.wants(0)
+                || !journal.defersWritesTo(writer.segment().sizeBytes())
                 || state.settings().durability() != Durability.FLUSHED
                 || !state.health.isUsable()) {
             return false;

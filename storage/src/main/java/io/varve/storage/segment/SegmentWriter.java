@@ -2,6 +2,7 @@
 package io.varve.storage.segment;
 
 import io.varve.storage.Chunk;
+import io.varve.storage.LogException;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
@@ -50,6 +51,12 @@ final class SegmentWriter {
         }
         SegmentWriter writer = active == null ? resume(state, last) : active;
         try {
+            writer.write(List.of(), 0, 0);
+        } catch (IOException e) {
+            if (LogException.of("write", e).kind() != LogException.Kind.DISK_FULL) {
+                throw e;
+            }
+            state.home.journal().useReserve();
             writer.write(List.of(), 0, 0);
         } finally {
             if (active == null) {
