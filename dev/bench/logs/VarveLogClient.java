@@ -7,8 +7,8 @@ import io.varve.client.ConsumerRecord;
 import io.varve.client.Producer;
 import io.varve.client.ProducerBuilder;
 import io.varve.client.ProducerRecord;
-import io.varve.client.RecordMetadata;
 import io.varve.client.SendCallback;
+import io.varve.client.SendListener;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
@@ -58,13 +58,14 @@ final class VarveLogClient implements LogClient {
         client.close();
     }
 
-    private record BulkCallback(Outcome outcome) implements SendCallback {
+    private record BulkCallback(Outcome outcome) implements SendListener {
+        @Override
         public void onAcknowledged(String topic, int partition, long offset, long timestampMs) {
             outcome.completed(null);
         }
 
         @Override
-        public void onCompletion(RecordMetadata metadata, VarveException error) {
+        public void onFailed(VarveException error) {
             outcome.completed(error);
         }
     }

@@ -18,13 +18,4 @@ public interface SendCallback {
      * @param error the failure, or null if the send succeeded
      */
     void onCompletion(@Nullable RecordMetadata metadata, @Nullable VarveException error);
-
-    /**
-     * Called when the record is acknowledged, with the fields of its {@link RecordMetadata}. By default it creates that
-     * object and calls {@link #onCompletion}. Override it to avoid the allocation. {@code onCompletion} should still
-     * handle a success, because code that wraps a callback may call only that method.
-     */
-    default void onAcknowledged(String topic, int partition, long offset, long timestampMs) {
-        onCompletion(new RecordMetadata(topic, partition, offset, timestampMs), null);
-    }
 }

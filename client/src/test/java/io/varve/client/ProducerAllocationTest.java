@@ -9,7 +9,6 @@ import io.varve.client.fake.FakeNode;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Arrays;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -78,7 +77,7 @@ class ProducerAllocationTest {
                 .sum();
     }
 
-    private static final class Counter implements SendCallback {
+    private static final class Counter implements SendListener {
         int acknowledged;
 
         @Override
@@ -87,7 +86,7 @@ class ProducerAllocationTest {
         }
 
         @Override
-        public void onCompletion(@Nullable RecordMetadata metadata, @Nullable VarveException error) {
+        public void onFailed(VarveException error) {
             throw new AssertionError("only onAcknowledged is expected", error);
         }
     }

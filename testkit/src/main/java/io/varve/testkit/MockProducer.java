@@ -310,13 +310,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
     @Override
     public void send(ProducerRecord<K, V> record, SendCallback callback) {
         var unused = send(record)
-                .whenComplete((place, error) -> asCallback(() -> {
-                    if (error == null) {
-                        callback.onAcknowledged(place.topic(), place.partition(), place.offset(), place.timestampMs());
-                    } else {
-                        callback.onCompletion(null, (VarveException) error);
-                    }
-                }));
+                .whenComplete((place, error) -> asCallback(() -> callback.onCompletion(place, (VarveException) error)));
     }
 
     private void asCallback(Runnable callback) {

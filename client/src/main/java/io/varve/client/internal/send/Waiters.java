@@ -3,6 +3,7 @@ package io.varve.client.internal.send;
 
 import io.varve.client.RecordMetadata;
 import io.varve.client.SendCallback;
+import io.varve.client.SendListener;
 import io.varve.client.VarveException;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -20,7 +21,11 @@ final class Waiters {
     static void stored(Object waiter, String topic, int partition, long offset, long timestampMs) {
         if (waiter instanceof SendCallback callback) {
             try {
-                callback.onAcknowledged(topic, partition, offset, timestampMs);
+                if (callback instanceof SendListener listener) {
+                    listener.onAcknowledged(topic, partition, offset, timestampMs);
+                } else {
+                    callback.onCompletion(new RecordMetadata(topic, partition, offset, timestampMs), null);
+                }
             } catch (RuntimeException | Error e) {
                 // A stranger's code: its failure, of whatever kind, must not keep others from being told.
                 log.warn("the send callback of a record stored in {}-{} threw an exception", topic, partition, e);
