@@ -24,6 +24,8 @@ public final class ReadCache implements AutoCloseable {
 
     /** Each read is charged at least this much, which bounds the heap of small reads. */
     private static final int CHARGE_BYTES_MIN = 4 << 10;
+    /** A reader that wants much more than is cached goes to the file, unless it would get this much. */
+    private static final int USEFUL_BYTES = 128 << 10;
 
     private record Run(Object source, long baseOffset, long endOffset, ByteBuf batches) {}
 
@@ -82,7 +84,7 @@ public final class ReadCache implements AutoCloseable {
     }
 
     /**
-     * Returns batches within the limits of {@link PartitionLog#read}, or null if the first is not cached. The caller owns one reference. A part
+     * Returns batches within the limits of {@link PartitionLog#read}, or null if too few are cached. The caller owns one reference. A part
      * of a cached read is copied, because a slice would pin more memory than its reader is charged for.
      */
     public @Nullable ByteBuf read(
@@ -98,10 +100,15 @@ public final class ReadCache implements AutoCloseable {
                 from += BatchHeader.sizeInBytes(bytes, from);
             }
             int size = 0;
+            long nextOffset = offset;
             while (from + size < bytes.limit()
                     && BatchHeader.nextOffset(bytes, from + size) <= endOffset
                     && (size == 0 || size + BatchHeader.sizeInBytes(bytes, from + size) <= maxBytes)) {
+                nextOffset = BatchHeader.nextOffset(bytes, from + size);
                 size += BatchHeader.sizeInBytes(bytes, from + size);
+            }
+            if (from + size == bytes.limit() && nextOffset < endOffset && size < Math.min(USEFUL_BYTES, maxBytes / 2)) {
+                return null;
             }
             return size == bytes.limit() && cached.capacity() <= Math.max(size, maxBytes)
                     ? cached.retain()

@@ -97,6 +97,14 @@ class ReadCacheTest {
     }
 
     @Test
+    void shouldNotEndALargeReadWhereASmallCachedReadEnded() throws Exception {
+        append("cached");
+        readTwice();
+        append("appended");
+        assertThat(text(log.read(0, BUDGET, 2, memory, cache))).contains("cached", "appended");
+    }
+
+    @Test
     void shouldKeepNothingForALoneReader() throws Exception {
         for (int offset = 0; offset < 10; offset++) {
             append("value");
