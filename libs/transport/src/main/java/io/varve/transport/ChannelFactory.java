@@ -84,7 +84,10 @@ public final class ChannelFactory {
     private Channel newSocket() {
         Channel socket = new ReflectiveChannelFactory<>(loops.socketType()).newChannel();
         if (trust == null) {
-            socket.pipeline().addFirst(new DataFrameSplitter(false, LargeFrames.FRAME_BYTES), new LargeFrames());
+            socket.pipeline()
+                    .addFirst(
+                            new DataFrameSplitter(false, LargeFrames.FRAME_BYTES),
+                            new LargeFrames(LargeFrames.FRAME_BYTES));
         }
         Revocations revocations = trust == null ? null : trust.revocations();
         if (revocations != null) {

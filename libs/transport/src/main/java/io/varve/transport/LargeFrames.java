@@ -10,12 +10,15 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Settings;
 
 /**
- * Raises the sizes of HTTP/2 frames and of socket reads once a plaintext connection has received bulk data. gRPC has no option for the frame
- * size, and both sides do work for each frame of 16 KiB. Listeners for clients keep the small sizes, which bound what a connection holds.
+ * Raises the size of HTTP/2 frames once a plaintext connection has received bulk data. gRPC has no option for the frame
+ * size, and both sides do work for each frame of 16 KiB.
  * <i>Confined to the connection's event loop.</i>
  */
 final class LargeFrames extends ChannelInboundHandlerAdapter {
     static final int FRAME_BYTES = 256 << 10;
+    /** A node has many clients, and each can leave one frame incomplete. Their connections also keep Netty's small reads. */
+    static final int FROM_CLIENTS_FRAME_BYTES = 64 << 10;
+
     static final int AFTER_BYTES = 1 << 20;
 
     private static final int READ_BYTES_MIN = 64;
@@ -23,7 +26,12 @@ final class LargeFrames extends ChannelInboundHandlerAdapter {
     /** A connection yields to the others of its thread after 1 MiB, as it does with small reads. */
     private static final int READS_PER_TURN = 4;
 
+    private final int frameBytes;
     private long receivedBytes;
+
+    LargeFrames(int frameBytes) {
+        this.frameBytes = frameBytes;
+    }
 
     /** Returns the policy for a connection's read buffers, which grow up to one frame while reads fill them. */
     static RecvByteBufAllocator reads() {
@@ -42,7 +50,7 @@ final class LargeFrames extends ChannelInboundHandlerAdapter {
             // Netty flushes when the read is complete, and accepts larger frames once the peer has acknowledged this.
             var unused = ((Http2ConnectionHandler) http2.handler())
                     .encoder()
-                    .writeSettings(http2, new Http2Settings().maxFrameSize(FRAME_BYTES), http2.newPromise());
+                    .writeSettings(http2, new Http2Settings().maxFrameSize(frameBytes), http2.newPromise());
         }
     }
 }

@@ -87,7 +87,7 @@ final class PeerNegotiator implements ProtocolNegotiator {
             }
             ctx.pipeline().addAfter(ctx.name(), null, (withTls ? encrypted() : plain).newHandler(http2));
             if (!withTls) {
-                ctx.pipeline().addAfter(ctx.name(), null, new LargeFrames());
+                ctx.pipeline().addAfter(ctx.name(), null, new LargeFrames(LargeFrames.FRAME_BYTES));
                 ctx.pipeline().addAfter(ctx.name(), null, new DataFrameSplitter(true, LargeFrames.FRAME_BYTES));
                 ctx.pipeline().addAfter(ctx.name(), null, new PrefaceGuard());
             }

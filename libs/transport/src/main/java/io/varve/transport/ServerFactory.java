@@ -8,7 +8,6 @@ import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
-import io.netty.handler.codec.http2.Http2CodecUtil;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -62,7 +61,9 @@ public final class ServerFactory {
                     connections.watch(accepted);
                     accepted.pipeline().addLast(certificate == null ? new PrefaceGuard() : new TlsGuard());
                     if (certificate == null) {
-                        accepted.pipeline().addLast(new DataFrameSplitter(true, Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE));
+                        int frameBytes = LargeFrames.FROM_CLIENTS_FRAME_BYTES;
+                        accepted.pipeline()
+                                .addLast(new DataFrameSplitter(true, frameBytes), new LargeFrames(frameBytes));
                     }
                 }));
         if (certificate != null) {
