@@ -51,6 +51,11 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $value }} partitions are under-replicated"}
+      - alert: VarveNodeSlow
+        expr: varve_node_slow == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "the {{ $labels.cause }} of {{ $labels.instance }} is much slower than those of its peers"}
       - alert: VarveNodeSilent
         # The expression finds Varve's targets by their metric, so the job can have any name.
         expr: up == 0 and on (job, cluster, namespace) max_over_time(varve_node_info[1d])

@@ -2,6 +2,7 @@
 package io.varve.metadata;
 
 import io.varve.metadata.command.BrokerRef;
+import java.util.Optional;
 
 /**
  * A sign of life. *Immutable.*
@@ -11,6 +12,7 @@ import io.varve.metadata.command.BrokerRef;
  * @param wantShutdown whether it is about to stop and asks that others lead what it leads (P42)
  * @param directoryFailed whether its data directory failed, so that nothing more may be written there (P36)
  * @param diskNearlyFull whether it is to get no more than it has
+ * @param latencies empty until the node has measured for long enough
  */
 public record BrokerHeartbeat(
         BrokerRef broker,
@@ -18,13 +20,24 @@ public record BrokerHeartbeat(
         boolean wantFence,
         boolean wantShutdown,
         boolean directoryFailed,
-        boolean diskNearlyFull) {
+        boolean diskNearlyFull,
+        Optional<LatencyReport> latencies) {
+    public BrokerHeartbeat(
+            BrokerRef broker,
+            long appliedIndex,
+            boolean wantFence,
+            boolean wantShutdown,
+            boolean directoryFailed,
+            boolean diskNearlyFull) {
+        this(broker, appliedIndex, wantFence, wantShutdown, directoryFailed, diskNearlyFull, Optional.empty());
+    }
 
     public BrokerHeartbeat(BrokerRef broker, long appliedIndex, boolean wantFence, boolean wantShutdown) {
         this(broker, appliedIndex, wantFence, wantShutdown, false, false);
     }
 
-    public BrokerHeartbeat onDisk(boolean isNearlyFull) {
-        return new BrokerHeartbeat(broker, appliedIndex, wantFence, wantShutdown, directoryFailed, isNearlyFull);
+    public BrokerHeartbeat withMeasurements(boolean isNearlyFull, Optional<LatencyReport> measured) {
+        return new BrokerHeartbeat(
+                broker, appliedIndex, wantFence, wantShutdown, directoryFailed, isNearlyFull, measured);
     }
 }

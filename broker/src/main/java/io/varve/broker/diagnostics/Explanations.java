@@ -12,6 +12,7 @@ import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
+import io.varve.metadata.image.SlowReplicas;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.internal.v1.LinkFailure;
 import io.varve.proto.v1.ClusterProblem;
@@ -151,10 +152,13 @@ final class Explanations {
                 .forEach(notices::add);
         Stream<ClusterProblem> fullLeaders =
                 leaders.stream().filter(this::isDiskFull).map(leader -> fullLeader(name, all, leader));
+        Stream<ClusterProblem> slowNodes =
+                SlowNodeProblems.of(image, all::stream).filter(problem -> problem.getAffectedPartitions() > 0);
         return Futures.all(explained)
                 .thenApply(problems -> response(
                         summary(name, all, troubled.size()),
-                        Stream.concat(fullLeaders, problems.stream()).toList(),
+                        Stream.concat(Stream.concat(fullLeaders, slowNodes), problems.stream())
+                                .toList(),
                         notices));
     }
 
@@ -265,6 +269,10 @@ final class Explanations {
                 .filter(b -> b.isDamaged(new ReplicaId(topic.id(), p.partition())))
                 .isPresent()) {
             return new Lag("the replica on " + name + " is damaged and must be rebuilt", check);
+        }
+        if (SlowReplicas.isExcluded(image, p, node)) {
+            return new Lag(
+                    name + " is slow, and is kept out so that it does not delay writes", "`varve why " + node + "`");
         }
         ReplicaState state = seen.getReplicasList().stream()
                 .filter(replica -> replica.getNodeId() == node)

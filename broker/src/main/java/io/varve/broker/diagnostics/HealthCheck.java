@@ -10,6 +10,7 @@ import io.varve.broker.inspection.NodeSurvey;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.SlowReplicas;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.internal.v1.InspectDiskResponse;
@@ -61,6 +62,8 @@ final class HealthCheck {
 
     private String offlineStep = "";
     private boolean awaitsOperator;
+    /** The under-replicated partitions that lack more than the replicas that are excluded as slow (P53). */
+    private int lagging;
 
     private record Link(int leader, int follower) {}
 
@@ -89,6 +92,8 @@ final class HealthCheck {
         survey.reports().forEach((node, report) -> diskProblem(node, report.getDisk()));
         answer.getAliveNodesList().forEach(this::linkProblem);
         image.brokers().values().stream().filter(b -> !b.damaged().isEmpty()).forEach(this::damageProblem);
+        SlowNodeProblems.of(image, () -> image.topics().all().stream().flatMap(topic -> topic.partitions().stream()))
+                .forEach(answer::addProblems);
         partitionProblems();
         listenerNotices();
         Set<Integer> voters = voters(quorum).map(QuorumMember::getNodeId).collect(Collectors.toSet());
@@ -141,6 +146,9 @@ final class HealthCheck {
             List<Integer> missing = cluster.outOfSync(partition);
             if (!missing.isEmpty()) {
                 counts.setUnderReplicated(counts.getUnderReplicated() + 1);
+                if (!missing.stream().allMatch(node -> SlowReplicas.isExcluded(image, partition, node))) {
+                    lagging++;
+                }
                 missingInSync.addAll(missing);
                 missing.forEach(node -> outOfSync.merge(new Link(partition.leader(), node), 1, Integer::sum));
             }
@@ -324,13 +332,13 @@ final class HealthCheck {
                     counts.getUnderMinIsr(),
                     "writes with acks=all are blocked; " + replicaStep("--under-min-isr"));
         }
-        if (counts.getUnderReplicated() > 0) {
+        if (lagging > 0) {
             addProblem(
                     "UNDER_REPLICATED",
                     "",
-                    partitionsHave(counts.getUnderReplicated()) + " replicas that are out of sync",
+                    partitionsHave(lagging) + " replicas that are out of sync",
                     since,
-                    counts.getUnderReplicated(),
+                    lagging,
                     replicaStep("--under-replicated"));
         }
     }

@@ -19,6 +19,7 @@ import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.GroupOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -143,7 +144,7 @@ class CallerNoticesTest {
     @Test
     void shouldReportARemovedNodeThatHasRejoined() {
         BrokerImage node = image.get().broker(3).orElseThrow();
-        var rejoined = new BrokerImage.Liveness(false, false, 0, false, BrokerImage.Duty.ALL, true);
+        var rejoined = new BrokerImage.Liveness(false, false, 0, false, BrokerImage.Duty.ALL, true, Optional.empty());
         image.plus(new BrokerRecord(new BrokerImage(
                 3, node.epoch(), node.identity(), node.endpoints(), "", node.features(), rejoined, List.of())));
 

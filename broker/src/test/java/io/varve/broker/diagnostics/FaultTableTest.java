@@ -10,8 +10,16 @@ import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.inspection.NodeSurvey;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.command.BrokerRef;
+import io.varve.metadata.command.CommandBody;
+import io.varve.metadata.command.CommandBody.SetBrokerDuty;
+import io.varve.metadata.command.CommandBody.SetSlowness;
+import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.image.BrokerImage.Duty;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
+import io.varve.metadata.image.Slowness;
+import io.varve.metadata.image.Slowness.Cause;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
@@ -27,8 +35,10 @@ import io.varve.proto.v1.NodeDiskStatus;
 import io.varve.proto.v1.ReplicaSession;
 import io.varve.proto.v1.ReplicaState;
 import io.varve.storage.Durability;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
@@ -51,6 +61,7 @@ class FaultTableTest {
     private final Set<Integer> fenced = new TreeSet<>();
     private List<Integer> isr = ALL;
     private int leader = 1;
+    private final List<CommandBody> commands = new ArrayList<>();
     private int quorumLeader = 1;
     private String recovery = "balanced";
     private ReplicaState.Builder follower = ReplicaState.newBuilder().setNodeId(3);
@@ -119,8 +130,30 @@ class FaultTableTest {
                         "stop all nodes, and run `varve node recover-quorum` on node 1 (docs/operations/recovery.md)"));
     }
 
+    static Stream<Row> slowNodes() {
+        return Stream.of(
+                new Row(
+                        "slow disk",
+                        t -> t.lag().slow(Cause.DISK),
+                        "BROKER_SLOW",
+                        "node 3 has a slow disk: a flush took 150 ms, against 1.2 ms on other nodes; it is out of the ISR of 1",
+                        "check the disk of node 3"),
+                new Row(
+                        "slow link of an ISR member",
+                        t -> t.slow(Cause.LINK),
+                        "BROKER_SLOW",
+                        "still wait for it",
+                        "check the network of node 3"),
+                new Row(
+                        "slow, and needed to replace a drained node",
+                        t -> t.lag().slow(Cause.DISK).commands.add(new SetBrokerDuty(2, Duty.FOLLOW)),
+                        "BROKER_SLOW UNDER_REPLICATED",
+                        "slow disk",
+                        "check the disk"));
+    }
+
     @ParameterizedTest
-    @MethodSource("faults")
+    @MethodSource({"faults", "slowNodes"})
     void shouldNameTheCauseAndTheNextStep(Row row) {
         assertThat(health().getHealthy()).isTrue();
         row.inject().accept(this);
@@ -251,6 +284,11 @@ class FaultTableTest {
         return lag();
     }
 
+    private FaultTableTest slow(Cause cause) {
+        commands.add(new SetSlowness(new BrokerRef(3, 103), Optional.of(new Slowness(cause, 150_000, 1_200, 0))));
+        return this;
+    }
+
     private FaultTableTest lag() {
         isr = List.of(1, 2);
         return this;
@@ -295,6 +333,7 @@ class FaultTableTest {
         var configs = new TreeMap<>(Map.of(TopicConfigCatalog.UNCLEAN_RECOVERY, recovery));
         image.plus(new TopicRecord(TestImage.topicId("orders"), "orders", configs, Durability.FLUSHED))
                 .partition("orders", leader, ALL, isr);
+        commands.forEach(command -> image.apply(MetadataCommand.unfenced(command)));
         var quorum = DescribeQuorumResponse.newBuilder().setLeader(quorumLeader).build();
         return new ClusterSnapshot(image.get(), Set.copyOf(ALL), quorum, new NodeSurvey(1, reports, errors));
     }

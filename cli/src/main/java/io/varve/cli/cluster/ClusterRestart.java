@@ -12,6 +12,7 @@ import io.varve.cli.local.LocalRestart;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import io.varve.proto.v1.DescribeClusterResponse;
+import io.varve.proto.v1.NodeDuty;
 import io.varve.proto.v1.NodeListing;
 import io.varve.proto.v1.NodeStatus;
 import java.io.IOException;
@@ -82,15 +83,27 @@ final class ClusterRestart implements Callable<Integer> {
                             .thenComparing(NodeListing::getId))
                     .toList();
             for (NodeListing node : order) {
-                awaitHealth(nodes, Optional.empty());
+                if (new RestartHealth(awaitHealth(nodes, Optional.empty())).needsDrain(node.getId())) {
+                    drain(nodes, node.getId());
+                }
                 long beganNanos = System.nanoTime();
                 restart(node.getId());
-                awaitHealth(nodes, Optional.of(node));
-                console.println("node " + node.getId() + " was restarted, and the cluster is healthy after "
+                String state = awaitHealth(nodes, Optional.of(node)).getHealthy()
+                        ? "healthy"
+                        : "healthy, except for slow nodes,";
+                console.println("node " + node.getId() + " was restarted, and the cluster is " + state + " after "
                         + Units.seconds((System.nanoTime() - beganNanos) / 1e9));
             }
         }
         return ExitStatus.OK.code();
+    }
+
+    /** P54: the slow replicas may need longer to catch up than a node that is shutting down can wait. */
+    private void drain(NodeWatch nodes, int id) {
+        console.println("draining node " + id + ", so that slow nodes rejoin the ISRs that need them");
+        nodes.setDuty(id, NodeDuty.NODE_DUTY_FOLLOW);
+        nodes.awaitFewestLeaders(id);
+        awaitHealth(nodes, Optional.empty());
     }
 
     private void restart(int id) throws IOException, InterruptedException {
@@ -115,7 +128,7 @@ final class ClusterRestart implements Callable<Integer> {
     }
 
     /** @param restarted a node as it was before; it has to have registered again */
-    private void awaitHealth(NodeWatch nodes, Optional<NodeListing> restarted) {
+    private DescribeClusterResponse awaitHealth(NodeWatch nodes, Optional<NodeListing> restarted) {
         String what = restarted
                 .map(node -> "node " + node.getId() + " to rejoin and the cluster to be healthy")
                 .orElse("the cluster to be healthy");
@@ -125,10 +138,10 @@ final class ClusterRestart implements Callable<Integer> {
             while (true) {
                 try {
                     DescribeClusterResponse health = nodes.health();
-                    wrong = health.getHealthy() ? "" : health.getProblems(0).getMessage();
-                    if (health.getHealthy()
+                    wrong = new RestartHealth(health).obstacle().orElse("");
+                    if (wrong.isEmpty()
                             && restarted.filter(node -> !isBack(nodes, node)).isEmpty()) {
-                        return;
+                        return health;
                     }
                 } catch (CompletionException e) {
                     if (!(e.getCause() instanceof VarveException)) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.kubernetes;
 
+import io.varve.cli.cluster.RestartHealth;
 import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.PartitionListing;
 import io.varve.proto.v1.QuorumMember;
@@ -14,7 +15,7 @@ import java.util.Optional;
  *
  * @param partitions those of internal topics too
  */
-record ClusterState(DescribeQuorumResponse quorum, List<PartitionListing> partitions) {
+record ClusterState(DescribeQuorumResponse quorum, List<PartitionListing> partitions, RestartHealth health) {
 
     private static final String ALLOW_DOWNTIME = ", or accept the interruption with rollout.allowDowntime=true";
 
@@ -29,6 +30,11 @@ record ClusterState(DescribeQuorumResponse quorum, List<PartitionListing> partit
                 .or(() -> partitions.stream()
                         .flatMap(partition -> isrCost(partition, nodeId, allowDowntime).stream())
                         .findFirst());
+    }
+
+    /** Returns whether an ISR cannot spare the node until a drain has brought a slow replica back. */
+    boolean needsDrain(int nodeId) {
+        return health.needsDrain(nodeId) && costOfStopping(nodeId, true).isPresent();
     }
 
     private Optional<String> quorumCost(int nodeId, boolean allowDowntime) {

@@ -5,11 +5,14 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
+import io.varve.cli.cluster.RestartHealth;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.ClusterMessages;
+import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
+import io.varve.proto.v1.NodeDuty;
 import io.varve.proto.v1.PartitionListing;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -104,6 +107,14 @@ final class RolloutCommand implements Callable<Integer> {
         } else if (step instanceof RolloutPlan.Evict evict) {
             api.evict(evict.pod());
             log("replacing " + evict.pod().name());
+        } else if (step instanceof RolloutPlan.Drain drain) {
+            try (VarveClient client = connection.client(console)) {
+                AdminMessages.of(client)
+                        .placementMessages()
+                        .setDuty(drain.pod().nodeId(), NodeDuty.NODE_DUTY_FOLLOW)
+                        .join();
+            }
+            log("draining " + drain.pod().name() + ", so that slow nodes rejoin the ISRs that need them");
         } else {
             completedGeneration = set.generation();
             if (readyFile != null) {
@@ -117,7 +128,8 @@ final class RolloutCommand implements Callable<Integer> {
     private ClusterState clusterState() {
         try (VarveClient client = connection.client(console)) {
             ClusterMessages cluster = AdminMessages.of(client).clusterMessages();
-            int total = cluster.describe().join().getPartitions().getTotal();
+            DescribeClusterResponse health = cluster.describe().join();
+            int total = health.getPartitions().getTotal();
             List<PartitionListing> partitions = cluster.listPartitions(ListPartitionsRequest.newBuilder()
                             .setIncludeInternal(true)
                             .build())
@@ -131,7 +143,7 @@ final class RolloutCommand implements Callable<Integer> {
                                 .formatted(partitions.size(), total),
                         "");
             }
-            return new ClusterState(cluster.describeQuorum().join(), partitions);
+            return new ClusterState(cluster.describeQuorum().join(), partitions, new RestartHealth(health));
         }
     }
 

@@ -29,6 +29,9 @@ record RolloutPlan(StatefulSet set, List<Pod> pods, boolean allowDowntime, Insta
     /** Stops a running node through the disruption budget, so that a drain cannot stop another one at the same time. */
     record Evict(Pod pod) implements Step {}
 
+    /** Drains a node, so that slow replicas rejoin the ISRs that cannot spare it yet (P54). */
+    record Drain(Pod pod) implements Step {}
+
     /** @param cluster is asked only when a running node is to be stopped */
     Step next(Supplier<ClusterState> cluster) {
         if (!set.isObserved()) {
@@ -90,6 +93,9 @@ record RolloutPlan(StatefulSet set, List<Pod> pods, boolean allowDowntime, Insta
             if (state.costOfStopping(pod.nodeId(), allowDowntime).isEmpty()) {
                 return new Evict(pod);
             }
+        }
+        if (state.needsDrain(ordered.get(0).nodeId())) {
+            return new Drain(ordered.get(0));
         }
         return new Wait(
                 state.costOfStopping(ordered.get(0).nodeId(), allowDowntime).orElseThrow());

@@ -4,6 +4,9 @@ package io.varve.cli.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.varve.cli.cluster.RestartHealth;
+import io.varve.proto.v1.ClusterProblem;
+import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.PartitionListing;
 import io.varve.proto.v1.QuorumMember;
@@ -22,6 +25,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Pods are written as "old" or "new" with an optional state. Sets of nodes are written as digits. Node 2 is the controller. */
 class RolloutPlanTest {
     private static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
+
+    @ParameterizedTest
+    @CsvSource({"12, 2, drain 1", "123, 2, evict 1", "123, 3, rollout.allowDowntime=true"})
+    void shouldDrainANodeThatOnlyASlowReplicaCanReplace(String isr, int minIsr, String step) {
+        ClusterState state = cluster("123", "123", "123", isr, minIsr);
+        var health = new RestartHealth(DescribeClusterResponse.newBuilder()
+                .addProblems(
+                        ClusterProblem.newBuilder().setReason("BROKER_SLOW").setSubject("broker=3"))
+                .build());
+
+        assertThat(next("old old new", false, () -> new ClusterState(state.quorum(), state.partitions(), health)))
+                .contains(step);
+    }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -122,6 +138,9 @@ class RolloutPlanTest {
         if (step instanceof RolloutPlan.Evict evict) {
             return "evict " + evict.pod().nodeId();
         }
+        if (step instanceof RolloutPlan.Drain drain) {
+            return "drain " + drain.pod().nodeId();
+        }
         if (step instanceof RolloutPlan.Delete delete) {
             return "delete " + delete.pod().nodeId();
         }
@@ -159,7 +178,8 @@ class RolloutPlanTest {
                 .addAllIsr(ids(isr))
                 .setMinInsyncReplicas(minIsr)
                 .build();
-        return new ClusterState(quorum.build(), List.of(partition));
+        return new ClusterState(
+                quorum.build(), List.of(partition), new RestartHealth(DescribeClusterResponse.getDefaultInstance()));
     }
 
     private static List<Integer> ids(String digits) {

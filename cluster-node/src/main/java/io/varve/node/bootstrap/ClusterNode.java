@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.SlowReplicas;
 import io.varve.metadata.ratis.RaftStartException;
 import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
 import io.varve.node.bootstrap.StartFailure.Reason;
@@ -115,6 +117,7 @@ public final class ClusterNode implements AutoCloseable {
                         partitions,
                         upkeep,
                         scrub,
+                        new LatencyStep(base, push, tasks),
                         access,
                         services,
                         listeners,
@@ -173,12 +176,15 @@ public final class ClusterNode implements AutoCloseable {
                 http.address());
     }
 
-    /** A partition without a leader does not count, because there is nothing to catch up with. */
+    /** A partition without a leader does not count, because there is nothing to catch up with. Nor does an excluded replica (P53). */
     private long replicasBehind() {
-        return base.metadata().source().image().topics().all().stream()
+        MetadataImage image = base.metadata().source().image();
+        return image.topics().all().stream()
                 .flatMap(topic -> topic.partitions().stream())
                 .filter(partition -> partition.hasLeader()
                         && partition.outOfSync().contains(config.identity().id()))
+                .filter(partition -> !SlowReplicas.isExcluded(
+                        image, partition, config.identity().id()))
                 .count();
     }
 

@@ -6,6 +6,7 @@ import io.varve.metadata.Controller;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.MetadataSource;
 import io.varve.metadata.controller.ControllerSettings;
+import io.varve.metadata.controller.SlowNodeSettings;
 import io.varve.metadata.runtime.ControllerLoop;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.control.ControllerClient;
@@ -83,8 +84,9 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         if (stopped) {
             return;
         }
-        var settings =
-                ControllerSettings.ofSession(config.cluster().membership().sessionTimeout());
+        var membership = config.cluster().membership();
+        var settings = ControllerSettings.ofSession(membership.sessionTimeout())
+                .with(SlowNodeSettings.ofThreshold(membership.slowThreshold()));
         ControllerLoop loop = ControllerLoop.start(
                 LoopThread.factory(),
                 quorum,

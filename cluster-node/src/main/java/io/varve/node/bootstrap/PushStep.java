@@ -2,6 +2,7 @@
 package io.varve.node.bootstrap;
 
 import io.varve.metadata.image.MetadataImage;
+import io.varve.node.health.TimedPeers;
 import io.varve.node.partition.HostedPartition;
 import io.varve.node.partition.NodePartitions;
 import io.varve.node.partition.ReplicaMetadata;
@@ -25,6 +26,7 @@ final class PushStep implements NodeStep {
     private final CoreSteps base;
     private volatile @Nullable NodePartitions partitions; // written at the start, read by network loops
     private @Nullable ReplicaPush push;
+    private @Nullable TimedPeers timedPeers;
 
     PushStep(CoreSteps base) {
         this.base = base;
@@ -47,15 +49,20 @@ final class PushStep implements NodeStep {
                 base.peers().channels()::address,
                 settings,
                 base.peers().tls());
+        timedPeers = new TimedPeers(transport);
         ReplicaPush made = new ReplicaPush(
                 self,
                 new PushDependencies(base.threads().loops(), this::find, new Metadata()),
                 settings,
                 new InSyncRequests(nodeId, base.controller().controller()::alterPartition),
-                transport);
+                timedPeers);
         push = made;
         made.registered(base.broker().broker().brokerEpoch());
         base.peers().listener().add(transport.service());
+    }
+
+    TimedPeers timedPeers() {
+        return Objects.requireNonNull(timedPeers);
     }
 
     ReplicaPush push() {

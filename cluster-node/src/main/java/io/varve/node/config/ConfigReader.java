@@ -182,8 +182,10 @@ public final class ConfigReader {
     }
 
     private ClusterConfig cluster(SettingValues values, QuorumConfig quorum, MemoryConfig memory) {
-        var membership =
-                new MembershipConfig(millis(values, SettingKeys.HEARTBEAT), millis(values, SettingKeys.SESSION));
+        var membership = new MembershipConfig(
+                millis(values, SettingKeys.HEARTBEAT),
+                millis(values, SettingKeys.SESSION),
+                millis(values, SettingKeys.SLOW_THRESHOLD));
         if (membership.heartbeatInterval().multipliedBy(2).compareTo(membership.sessionTimeout()) > 0) {
             values.problem("session.timeout.ms (%d) must be at least twice heartbeat.interval.ms (%d)"
                     .formatted(

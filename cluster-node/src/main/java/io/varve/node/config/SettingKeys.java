@@ -322,6 +322,14 @@ final class SettingKeys {
             "How long the controller waits for a node's heartbeat before it fences the node and moves its"
                     + " partition leaderships. Use the same value on every node. Raise it if nodes are fenced when"
                     + " they are only slow; failover from an unresponsive node then takes longer.");
+    static final SettingKey<Integer> SLOW_THRESHOLD = millis(
+            "slow.node.threshold.ms",
+            50,
+            0,
+            60_000,
+            "A node whose disk flushes or network round trips persistently take this long, and four times as long as"
+                    + " on other nodes, loses its leaderships and leaves the ISRs that can spare it. Use the same value"
+                    + " on every node. Raise it if some nodes are slower or farther away by design; 0 disables it.");
 
     static final SettingKey<Boolean> AUTO_CREATE_TOPICS = SettingKey.flag(
             "auto.create.topics.enable",
@@ -427,6 +435,7 @@ final class SettingKeys {
             SCRUB_INTERVAL,
             HEARTBEAT,
             SESSION,
+            SLOW_THRESHOLD,
             AUTO_CREATE_TOPICS,
             GROUP_SESSION,
             GROUP_HEARTBEAT,

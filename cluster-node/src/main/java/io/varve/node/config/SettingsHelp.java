@@ -92,7 +92,8 @@ public final class SettingsHelp {
                             of(SettingKeys.PEER_BIND),
                             of(SettingKeys.PEER_ADVERTISED),
                             of(SettingKeys.HEARTBEAT),
-                            of(SettingKeys.SESSION))),
+                            of(SettingKeys.SESSION),
+                            of(SettingKeys.SLOW_THRESHOLD))),
             new Section(
                     "Security",
                     List.of(

@@ -5,6 +5,8 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.BrokerHeartbeat;
 import io.varve.metadata.HeartbeatReply;
+import io.varve.metadata.LatencyReport;
+import io.varve.metadata.LatencyReport.Quantiles;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.image.MetadataError;
@@ -15,11 +17,15 @@ import io.varve.proto.internal.v1.ExecuteResponse;
 import io.varve.proto.internal.v1.HeartbeatAccepted;
 import io.varve.proto.internal.v1.HeartbeatRequest;
 import io.varve.proto.internal.v1.HeartbeatResponse;
+import io.varve.proto.internal.v1.LatencyQuantiles;
+import io.varve.proto.internal.v1.LinkLatency;
+import io.varve.proto.internal.v1.NodeLatencies;
 import io.varve.proto.internal.v1.Refused;
 import io.varve.proto.metadata.v1.CommandReply;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
 /** The messages of {@code controller_service.proto} from and to what they say. */
@@ -84,8 +90,9 @@ final class ControlMessages {
     }
 
     static HeartbeatRequest request(long number, BrokerHeartbeat heartbeat) {
-        return HeartbeatRequest.newBuilder()
-                .setNumber(number)
+        var request = HeartbeatRequest.newBuilder();
+        heartbeat.latencies().ifPresent(report -> request.setLatencies(latencies(report)));
+        return request.setNumber(number)
                 .setNodeId(heartbeat.broker().nodeId())
                 .setBrokerEpoch(heartbeat.broker().brokerEpoch())
                 .setAppliedIndex(heartbeat.appliedIndex())
@@ -103,7 +110,38 @@ final class ControlMessages {
                 request.getWantFence(),
                 request.getWantShutdown(),
                 request.getDirectoryFailed(),
-                request.getDiskNearlyFull());
+                request.getDiskNearlyFull(),
+                request.hasLatencies() ? Optional.of(latencies(request.getLatencies())) : Optional.empty());
+    }
+
+    private static NodeLatencies latencies(LatencyReport report) {
+        var out =
+                NodeLatencies.newBuilder().setDisk(quantiles(report.disk())).setLoopDelayNanos(report.loopDelayNanos());
+        for (var link : report.links()) {
+            out.addLinks(LinkLatency.newBuilder().setNodeId(link.nodeId()).setRoundTrip(quantiles(link.roundTrip())));
+        }
+        return out.build();
+    }
+
+    private static LatencyReport latencies(NodeLatencies in) {
+        return new LatencyReport(
+                quantiles(in.getDisk()),
+                in.getLoopDelayNanos(),
+                in.getLinksList().stream()
+                        .limit(LatencyReport.MAX_LINKS)
+                        .map(link -> new LatencyReport.Link(link.getNodeId(), quantiles(link.getRoundTrip())))
+                        .toList());
+    }
+
+    private static LatencyQuantiles quantiles(Quantiles of) {
+        return LatencyQuantiles.newBuilder()
+                .setSustainedNanos(of.sustainedNanos())
+                .setMedianNanos(of.medianNanos())
+                .build();
+    }
+
+    private static Quantiles quantiles(LatencyQuantiles in) {
+        return new Quantiles(in.getSustainedNanos(), in.getMedianNanos());
     }
 
     static HeartbeatResponse accepted(long number, HeartbeatReply reply) {

@@ -12,6 +12,7 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
+import io.varve.metadata.image.Slowness.Cause;
 import io.varve.node.partition.HostedPartition;
 import io.varve.node.partition.NodePartitions;
 import io.varve.replication.PartitionView;
@@ -19,6 +20,7 @@ import io.varve.replication.Role;
 import io.varve.replication.leader.FollowerView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -82,6 +84,13 @@ public final class ReplicationMetrics implements MultiCollector {
                                 .mapToInt(topic -> topic.dataLoss().size())
                                 .sum()
                         : 0);
+        for (Cause cause : Cause.values()) {
+            Gauge.builder("varve.node.slow", () -> isSlow(cause) ? 1 : 0)
+                    .description(
+                            "1 while this node is marked as much slower than its peers, by cause (disk or link), otherwise 0.")
+                    .tag("cause", cause.name().toLowerCase(Locale.ROOT))
+                    .register(registry);
+        }
         FunctionCounter.builder("varve.unclean.elections", partitions, NodePartitions::uncleanElections)
                 .description(
                         "Unclean leader elections that this node won; acknowledged records may have been lost in each.")
@@ -90,6 +99,14 @@ public final class ReplicationMetrics implements MultiCollector {
 
     private static void gauge(MeterRegistry registry, String name, String meaning, Supplier<Number> number) {
         Gauge.builder(name, number).description(meaning).register(registry);
+    }
+
+    private boolean isSlow(Cause cause) {
+        return image.get()
+                .broker(nodeId)
+                .flatMap(self -> self.liveness().slowness())
+                .filter(slowness -> slowness.cause() == cause)
+                .isPresent();
     }
 
     private boolean leads(PartitionImage partition) {

@@ -2,6 +2,7 @@
 package io.varve.node.partition;
 
 import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.BrokerImage.Duty;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.PartitionImage.Move;
@@ -25,7 +26,8 @@ public final class ReplicaMetadata {
                 new Assignment(
                         p.replicas(),
                         p.move().map(Move::added).orElse(List.of()),
-                        p.move().map(Move::bytesPerSecond).orElse(0L)),
+                        p.move().map(Move::bytesPerSecond).orElse(0L),
+                        p.move().isPresent()),
                 p.isr(),
                 p.elr(),
                 p.effectiveMinIsr(),
@@ -49,6 +51,18 @@ public final class ReplicaMetadata {
         public boolean isEligible(int nodeId) {
             BrokerImage broker = brokers.get(nodeId);
             return broker != null && broker.eligible();
+        }
+
+        @Override
+        public boolean isSlow(int nodeId) {
+            BrokerImage broker = brokers.get(nodeId);
+            return broker != null && broker.isSlow();
+        }
+
+        @Override
+        public boolean isDrained(int nodeId) {
+            BrokerImage broker = brokers.get(nodeId);
+            return broker != null && broker.duty() == Duty.FOLLOW;
         }
     }
 }

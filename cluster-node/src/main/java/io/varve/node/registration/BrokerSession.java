@@ -4,6 +4,7 @@ package io.varve.node.registration;
 import io.varve.loop.Loop;
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.HeartbeatReply;
+import io.varve.metadata.LatencyReport;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.broker.BrokerAction;
 import io.varve.metadata.broker.BrokerAction.Connected;
@@ -36,8 +37,10 @@ import io.varve.proto.v1.Outcome;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,6 +70,7 @@ public final class BrokerSession implements AutoCloseable {
     private final CompletableFuture<BrokerRef> registered = new CompletableFuture<>();
     private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
     private final CompletableFuture<Void> relieved = new CompletableFuture<>();
+    private Supplier<Optional<LatencyReport>> latencies = Optional::empty; // confined to the loop
     private final Loop loop;
     private volatile boolean closed; // volatile: any thread closes
 
@@ -119,6 +123,11 @@ public final class BrokerSession implements AutoCloseable {
                 step(core -> core.onTick(loop.nowNanos()));
             }
         });
+    }
+
+    /** Adds these measurements to every later heartbeat (P51). The supplier must not block. */
+    public void reportLatencies(Supplier<Optional<LatencyReport>> source) {
+        loop.post(() -> latencies = source);
     }
 
     /** Completes when the node is registered and its epoch durable; fails with a {@link MetadataRejection}. */
@@ -187,7 +196,8 @@ public final class BrokerSession implements AutoCloseable {
         } else if (action instanceof StoreEpoch store) {
             store(store.brokerEpoch());
         } else if (action instanceof SendHeartbeat send) {
-            var unused = voters.heartbeat(send.to(), send.heartbeat().onDisk(owner.isDiskNearlyFull()))
+            var unused = voters.heartbeat(
+                            send.to(), send.heartbeat().withMeasurements(owner.isDiskNearlyFull(), latencies.get()))
                     .thenAccept(answer -> heard(send, answer));
         } else if (action instanceof WantMetadata want) {
             owner.metadataWanted(want.index());

@@ -16,6 +16,8 @@ import io.varve.loop.LoopThread;
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.BrokerHeartbeat;
 import io.varve.metadata.HeartbeatReply;
+import io.varve.metadata.LatencyReport;
+import io.varve.metadata.LatencyReport.Quantiles;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.AllocateProducerIds;
@@ -55,6 +57,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -73,7 +76,15 @@ class VotersTest {
 
     private static final MetadataCommand COMMAND =
             MetadataCommand.unfenced(new AllocateProducerIds(new BrokerRef(1, 42)));
-    private static final BrokerHeartbeat SIGN = new BrokerHeartbeat(new BrokerRef(1, 42), 17, false, true, true, true);
+    private static final BrokerHeartbeat SIGN = new BrokerHeartbeat(
+            new BrokerRef(1, 42),
+            17,
+            false,
+            true,
+            true,
+            true,
+            Optional.of(new LatencyReport(
+                    new Quantiles(1, 2), 3, List.of(new LatencyReport.Link(4, new Quantiles(5, 6))))));
     private static final ReplicaId REPLICA = new ReplicaId(new UUID(3, 4), 5);
 
     private final EventLoops loops = EventLoops.open("test", 1);

@@ -26,12 +26,14 @@ import io.varve.metadata.command.CommandBody.ReportDamage;
 import io.varve.metadata.command.CommandBody.ReportFreshStart;
 import io.varve.metadata.command.CommandBody.ResignLeadership;
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
+import io.varve.metadata.command.CommandBody.SetSlowness;
 import io.varve.metadata.command.CommandBody.TakeDirectoryOffline;
 import io.varve.metadata.command.CommandBody.UnfenceBroker;
 import io.varve.metadata.command.CommandBody.UnregisterBroker;
 import io.varve.metadata.image.RecordCodec;
 import io.varve.proto.Uuids;
 import io.varve.proto.metadata.v1.CommandType;
+import java.util.Optional;
 
 /** The payload of each type of command. Those about nodes are here, those about topics in {@link TopicBodyCodec} and
  * {@link PartitionBodyCodec}. */
@@ -84,6 +86,8 @@ final class BodyCodec {
             return CommandType.COMMAND_TYPE_ALTER_REASSIGNMENTS;
         } else if (body instanceof SetBrokerDuty) {
             return CommandType.COMMAND_TYPE_SET_BROKER_DUTY;
+        } else if (body instanceof SetSlowness) {
+            return CommandType.COMMAND_TYPE_SET_SLOWNESS;
         } else if (body instanceof UnregisterBroker) {
             return CommandType.COMMAND_TYPE_UNREGISTER_BROKER;
         } else if (body instanceof AcknowledgeDataLoss) {
@@ -154,6 +158,10 @@ final class BodyCodec {
             return io.varve.proto.metadata.v1.RaiseFeatureLevel.newBuilder()
                     .setLevel(c.level())
                     .build();
+        } else if (body instanceof SetSlowness c) {
+            var out = io.varve.proto.metadata.v1.SetSlowness.newBuilder().setBroker(ref(c.broker()));
+            c.slowness().map(RecordCodec::slowness).ifPresent(out::setSlowness);
+            return out.build();
         } else if (body instanceof SetBrokerDuty c) {
             return io.varve.proto.metadata.v1.SetBrokerDuty.newBuilder()
                     .setNodeId(c.nodeId())
@@ -238,6 +246,7 @@ final class BodyCodec {
                 var in = io.varve.proto.metadata.v1.SetBrokerDuty.parseFrom(payload);
                 yield new SetBrokerDuty(in.getNodeId(), RecordCodec.duty(in.getDuty()));
             }
+            case COMMAND_TYPE_SET_SLOWNESS -> setSlowness(io.varve.proto.metadata.v1.SetSlowness.parseFrom(payload));
             case COMMAND_TYPE_UNREGISTER_BROKER ->
                 new UnregisterBroker(ref(io.varve.proto.metadata.v1.UnregisterBroker.parseFrom(payload)
                         .getBroker()));
@@ -249,6 +258,12 @@ final class BodyCodec {
             case COMMAND_TYPE_REVOKE_CERTIFICATE -> SecurityBodyCodec.revokeCertificate(payload);
             case COMMAND_TYPE_UNSPECIFIED, UNRECOGNIZED -> throw new IllegalArgumentException("unknown type " + type);
         };
+    }
+
+    private static SetSlowness setSlowness(io.varve.proto.metadata.v1.SetSlowness in) {
+        return new SetSlowness(
+                ref(in.getBroker()),
+                in.hasSlowness() ? Optional.of(RecordCodec.slowness(in.getSlowness())) : Optional.empty());
     }
 
     static io.varve.proto.metadata.v1.BrokerRef ref(BrokerRef b) {

@@ -12,6 +12,7 @@ import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.NodeReport;
 import io.varve.metadata.image.ReplicaId;
+import io.varve.metadata.image.Slowness;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -280,6 +281,9 @@ public sealed interface CommandBody {
 
     /** What a node is to do beside keeping what it has. */
     record SetBrokerDuty(int nodeId, BrokerImage.Duty duty) implements CommandBody {}
+
+    /** Marks a node as slow from the time of the command, or removes the mark (P51). */
+    record SetSlowness(BrokerRef broker, Optional<Slowness> slowness) implements CommandBody {}
 
     /** A node is gone for good. */
     record UnregisterBroker(BrokerRef broker) implements CommandBody {}

@@ -17,11 +17,13 @@ import io.varve.metadata.command.CommandBody.PartitionToElect;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.command.CommandBody.ReportDamage;
+import io.varve.metadata.command.CommandBody.SetBrokerDuty;
 import io.varve.metadata.command.CommandBody.TakeDirectoryOffline;
 import io.varve.metadata.command.CommandBody.UnfenceBroker;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.controller.CommandPort.Completion;
 import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.BrokerImage.Duty;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.ImageCrc;
 import io.varve.metadata.image.MetadataError;
@@ -73,6 +75,7 @@ public final class ControllerCore {
     private final ShutdownWatch shutdown = new ShutdownWatch();
     private final BalancedRecovery recovery;
     private final LeaderBalance balance;
+    private final SlowNodePolicy slowNodes;
     private final long compareNanos;
     private final ImageCrc crc = new ImageCrc();
 
@@ -113,6 +116,7 @@ public final class ControllerCore {
         this.dialling = new FailureProbe(brokers, settings);
         this.recovery = new BalancedRecovery(brokers);
         this.balance = new LeaderBalance(settings.session().toNanos());
+        this.slowNodes = new SlowNodePolicy(settings.slowNodes());
         this.compareNanos = settings.compareInterval().toNanos();
     }
 
@@ -212,6 +216,7 @@ public final class ControllerCore {
         shutdown.clear();
         recovery.clear();
         balance.clear();
+        slowNodes.clear();
         var failed = new ArrayList<>(pending);
         pending.clear();
         // Their entries may still be committed by the next leader.
@@ -279,12 +284,17 @@ public final class ControllerCore {
         dialling.heard(ref);
         shutdown.reported(ref, heartbeat.appliedIndex());
         balance.heard(ref, heartbeat.diskNearlyFull());
+        slowNodes.heard(heartbeat);
         var broker = now.broker(ref.nodeId()).orElseThrow();
         var liveness = broker.liveness();
         if (heartbeat.directoryFailed() && !liveness.directoryOffline()) {
             decide(new TakeDirectoryOffline(ref, "the node reported that its storage directory failed"));
         } else if (heartbeat.wantShutdown() && !liveness.shuttingDown()) {
-            decide(new BeginShutdown(ref));
+            if (!shutdown.awaitsSlowReplicas(now, broker, nowNanos)) {
+                decide(new BeginShutdown(ref));
+            } else if (broker.duty() == Duty.ALL) {
+                decide(new SetBrokerDuty(ref.nodeId(), Duty.FOLLOW)); // P54
+            }
         } else if (!heartbeat.wantFence() && heartbeat.appliedIndex() >= ref.brokerEpoch()) {
             unfence(broker, ref);
         }
@@ -371,6 +381,7 @@ public final class ControllerCore {
         if (!electing) {
             elect(recovery.decide(now, nowNanos));
         }
+        slowNodes.decide(now, nowNanos).forEach(this::decide);
         if (!balancing) {
             balance.decide(now, nowNanos).ifPresent(elections -> {
                 balancing = true;

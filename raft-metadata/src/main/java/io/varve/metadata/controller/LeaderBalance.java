@@ -12,6 +12,7 @@ import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicsImage;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -23,7 +24,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leaders that are where they should not be, although nothing is wrong: on a node whose duty is not to lead, or away from a
+ * Leaders that are where they should not be, although nothing is wrong: on a node whose duty is not to lead, on a slow node, or away from a
  * preferred replica that has been well for a while. *Confined to the controller's loop.* Soft state: a new controller waits
  * anew.
  */
@@ -100,7 +101,7 @@ final class LeaderBalance {
     }
 
     /** Who may take over leadership: since when it has been well, and under which epoch. */
-    private record Able(BrokerRef ref, boolean wellForLong) {}
+    private record Able(BrokerRef ref, boolean wellForLong, boolean slow) {}
 
     private Map<Integer, Able> able(MetadataImage image, long nowNanos) {
         var able = new HashMap<Integer, Able>();
@@ -109,9 +110,14 @@ final class LeaderBalance {
             var ref = new BrokerRef(broker.id(), broker.epoch());
             if (broker.eligible()) {
                 current.add(ref);
+                if (broker.isSlow()) {
+                    wellSince.remove(ref); // P52
+                }
                 long since = wellSince.computeIfAbsent(ref, b -> nowNanos);
                 if (broker.duty() == Duty.ALL) {
-                    able.put(broker.id(), new Able(ref, nowNanos - since >= wellNanos && !nearlyFull.contains(ref)));
+                    able.put(
+                            broker.id(),
+                            new Able(ref, nowNanos - since >= wellNanos && !nearlyFull.contains(ref), broker.isSlow()));
                 }
             }
         }
@@ -131,11 +137,13 @@ final class LeaderBalance {
             List<PartitionToElect> away,
             List<PartitionToElect> home) {
         int preferred = p.replicas().get(0);
-        if (!able.containsKey(p.leader())) {
+        Able leader = able.get(p.leader());
+        if (leader == null || (leader.slow() && !p.leadership().chosen())) { // P52
             p.isr().stream()
                     .map(able::get)
                     .filter(Objects::nonNull)
-                    .findFirst()
+                    .filter(one -> leader == null || !one.slow())
+                    .min(Comparator.comparing(Able::slow))
                     .ifPresent(one -> away.add(PartitionToElect.transfer(topic.id(), p.partition(), one.ref())));
         } else if (p.leader() != preferred
                 && !p.leadership().chosen()

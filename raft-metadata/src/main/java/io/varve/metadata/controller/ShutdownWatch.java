@@ -3,24 +3,32 @@ package io.varve.metadata.controller;
 
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.BrokerImage.Duty;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.SlowReplicas;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** When a node that wants to stop may do so (P42). *Confined to the controller's loop.* */
 final class ShutdownWatch {
+    /** A stopping node waits 5 s for the whole handover. */
+    private static final long SLOW_REPLICAS_NANOS = 3_000_000_000L;
+
+    private final Map<BrokerRef, Long> askedNanos = new LinkedHashMap<>();
 
     private final Map<BrokerRef, Long> applied = new LinkedHashMap<>();
     // From which index on a node leads nothing more that another could lead.
     private final Map<BrokerRef, Long> handedOver = new LinkedHashMap<>();
 
     void clear() {
+        askedNanos.clear();
         applied.clear();
         handedOver.clear();
     }
 
     void retain(MetadataImage image) {
+        askedNanos.keySet().removeIf(ref -> !isCurrent(image, ref));
         applied.keySet().removeIf(ref -> !isCurrent(image, ref));
         handedOver.keySet().removeIf(ref -> !isCurrent(image, ref));
     }
@@ -34,6 +42,14 @@ final class ShutdownWatch {
     /** A node has applied the metadata up to this index. */
     void reported(BrokerRef broker, long appliedIndex) {
         applied.merge(broker, appliedIndex, Math::max);
+    }
+
+    /** Returns whether a node that asks to stop should stay in its ISRs, as a drained node, until slow replicas have joined them (P54). */
+    boolean awaitsSlowReplicas(MetadataImage image, BrokerImage broker, long nowNanos) {
+        long since = askedNanos.computeIfAbsent(ref(broker), ref -> nowNanos);
+        return nowNanos - since < SLOW_REPLICAS_NANOS
+                && broker.duty() != Duty.LEAVE
+                && SlowReplicas.areNeededToReplace(image, broker.id());
     }
 
     /** Whether it leads nothing that another could lead, and all live nodes know. */

@@ -45,6 +45,7 @@ public record BrokerImage(
      * @param directoryOffline whether its directory failed under this registration, which therefore stays fenced
      * @param duty what it is to do beside keeping what it has
      * @param rejoined whether it registered with its old directory after it was removed, and no operator has kept or removed it since
+     * @param slowness present while it is marked as slow (P51)
      */
     public record Liveness(
             boolean fenced,
@@ -52,10 +53,11 @@ public record BrokerImage(
             long lastUnfencedEpoch,
             boolean directoryOffline,
             Duty duty,
-            boolean rejoined) {
+            boolean rejoined,
+            Optional<Slowness> slowness) {
         public Liveness(
                 boolean fenced, boolean shuttingDown, long lastUnfencedEpoch, boolean directoryOffline, Duty duty) {
-            this(fenced, shuttingDown, lastUnfencedEpoch, directoryOffline, duty, false);
+            this(fenced, shuttingDown, lastUnfencedEpoch, directoryOffline, duty, false, Optional.empty());
         }
 
         public Liveness(boolean fenced, boolean shuttingDown, long lastUnfencedEpoch) {
@@ -63,7 +65,7 @@ public record BrokerImage(
         }
 
         private Liveness fenced(boolean next, long nextUnfencedEpoch) {
-            return new Liveness(next, shuttingDown, nextUnfencedEpoch, directoryOffline, duty, rejoined);
+            return new Liveness(next, shuttingDown, nextUnfencedEpoch, directoryOffline, duty, rejoined, slowness);
         }
     }
 
@@ -113,7 +115,8 @@ public record BrokerImage(
                 liveness.lastUnfencedEpoch(),
                 liveness.directoryOffline(),
                 liveness.duty(),
-                liveness.rejoined()));
+                liveness.rejoined(),
+                liveness.slowness()));
     }
 
     public BrokerImage takeDirectoryOffline() {
@@ -123,7 +126,8 @@ public record BrokerImage(
                 liveness.lastUnfencedEpoch(),
                 true,
                 liveness.duty(),
-                liveness.rejoined()));
+                liveness.rejoined(),
+                liveness.slowness()));
     }
 
     /** Any duty but a drain is the operator's decision about a node that has rejoined. */
@@ -134,7 +138,23 @@ public record BrokerImage(
                 liveness.lastUnfencedEpoch(),
                 liveness.directoryOffline(),
                 duty,
-                liveness.rejoined() && duty == Duty.FOLLOW));
+                liveness.rejoined() && duty == Duty.FOLLOW,
+                liveness.slowness()));
+    }
+
+    public boolean isSlow() {
+        return liveness.slowness().isPresent();
+    }
+
+    public BrokerImage withSlowness(Optional<Slowness> slowness) {
+        return with(new Liveness(
+                liveness.fenced(),
+                liveness.shuttingDown(),
+                liveness.lastUnfencedEpoch(),
+                liveness.directoryOffline(),
+                liveness.duty(),
+                liveness.rejoined(),
+                slowness));
     }
 
     /** These are damaged, too. */

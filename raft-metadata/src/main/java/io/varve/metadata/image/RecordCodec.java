@@ -22,6 +22,7 @@ import io.varve.metadata.image.PartitionImage.Assignment;
 import io.varve.metadata.image.PartitionImage.InSync;
 import io.varve.metadata.image.PartitionImage.Leadership;
 import io.varve.metadata.image.PartitionImage.Move;
+import io.varve.metadata.image.Slowness.Cause;
 import io.varve.proto.Uuids;
 import io.varve.proto.metadata.v1.BrokerDuty;
 import io.varve.proto.metadata.v1.ImageRecord;
@@ -163,6 +164,7 @@ public final class RecordCodec {
                 .setLastUnfencedEpoch(b.liveness().lastUnfencedEpoch())
                 .setRejoined(b.liveness().rejoined())
                 .setDuty(duty(b.duty()));
+        b.liveness().slowness().ifPresent(slow -> out.setSlowness(slowness(slow)));
         b.endpoints().forEach(e -> out.addEndpoints(endpoint(e)));
         b.damaged().forEach(d -> out.addDamaged(replica(d)));
         return out.build();
@@ -182,8 +184,26 @@ public final class RecordCodec {
                         b.getLastUnfencedEpoch(),
                         b.getDirectoryOffline(),
                         duty(b.getDuty()),
-                        b.getRejoined()),
+                        b.getRejoined(),
+                        b.hasSlowness() ? Optional.of(slowness(b.getSlowness())) : Optional.empty()),
                 replicas(b.getDamagedList()));
+    }
+
+    public static io.varve.proto.metadata.v1.Slowness slowness(Slowness slow) {
+        return io.varve.proto.metadata.v1.Slowness.newBuilder()
+                .setLink(slow.cause() == Cause.LINK)
+                .setLatencyMicros(slow.latencyMicros())
+                .setBaselineMicros(slow.baselineMicros())
+                .setSinceMs(slow.sinceMillis())
+                .build();
+    }
+
+    public static Slowness slowness(io.varve.proto.metadata.v1.Slowness slow) {
+        return new Slowness(
+                slow.getLink() ? Cause.LINK : Cause.DISK,
+                slow.getLatencyMicros(),
+                slow.getBaselineMicros(),
+                slow.getSinceMs());
     }
 
     public static BrokerDuty duty(Duty duty) {

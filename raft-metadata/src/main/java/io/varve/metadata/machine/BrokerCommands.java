@@ -66,6 +66,9 @@ final class BrokerCommands {
         // An unknown node whose directory has a stored epoch was registered before. Level 4 has no field for that.
         boolean rejoined = old.map(b -> b.liveness().rejoined())
                 .orElse(c.previousBrokerEpoch() > 0 && draft.image().featureLevel() >= FeatureRange.KAFKA_TOPICS);
+        // P51: a restart repairs neither a disk nor a link.
+        var slowness =
+                old.filter(b -> sameDirectory(b, c)).flatMap(b -> b.liveness().slowness());
         draft.emit(new BrokerRecord(new BrokerImage(
                 c.nodeId(),
                 draft.context().index(),
@@ -73,7 +76,7 @@ final class BrokerCommands {
                 c.endpoints(),
                 c.rack(),
                 c.features(),
-                new BrokerImage.Liveness(true, false, lastUnfenced, false, duty, rejoined),
+                new BrokerImage.Liveness(true, false, lastUnfenced, false, duty, rejoined, slowness),
                 c.damaged())));
         var leaving = Set.of(c.nodeId());
         boolean otherDisk = old.map(b -> !sameDirectory(b, c)).orElse(false);

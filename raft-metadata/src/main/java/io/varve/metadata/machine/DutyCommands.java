@@ -2,6 +2,7 @@
 package io.varve.metadata.machine;
 
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
+import io.varve.metadata.command.CommandBody.SetSlowness;
 import io.varve.metadata.command.CommandBody.UnregisterBroker;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.Done;
@@ -25,6 +26,18 @@ final class DutyCommands {
         var next = broker.get().withDuty(c.duty());
         if (!next.equals(broker.get())) {
             draft.emit(new BrokerRecord(next));
+        }
+        return new Done();
+    }
+
+    static CommandResult setSlowness(Draft draft, SetSlowness c, long nowMillis) {
+        var refusal = CommandErrors.notCurrent(draft.image(), c.broker());
+        if (refusal.isPresent()) {
+            return new Rejected(refusal.get());
+        }
+        var broker = draft.image().broker(c.broker().nodeId()).orElseThrow();
+        if (broker.isSlow() != c.slowness().isPresent()) {
+            draft.emit(new BrokerRecord(broker.withSlowness(c.slowness().map(slow -> slow.since(nowMillis)))));
         }
         return new Done();
     }

@@ -12,6 +12,7 @@ import io.varve.metadata.command.CommandBody.OfMqtt;
 import io.varve.metadata.command.CommandBody.OfSecurity;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
+import io.varve.metadata.command.CommandBody.SetSlowness;
 import io.varve.metadata.command.CommandBody.UnregisterBroker;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
@@ -52,6 +53,9 @@ public final class FeatureLevels {
         }
         if (body instanceof AcknowledgeDataLoss) {
             return below(image, FeatureRange.DATA_LOSS_NOTICES);
+        }
+        if (body instanceof SetSlowness) {
+            return below(image, FeatureRange.SLOW_NODES);
         }
         if (body instanceof AlterGroupConfigs) {
             return queueRefusal(image);

@@ -24,6 +24,7 @@ import io.varve.metadata.command.CommandBody.ReportDamage;
 import io.varve.metadata.command.CommandBody.ReportFreshStart;
 import io.varve.metadata.command.CommandBody.ResignLeadership;
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
+import io.varve.metadata.command.CommandBody.SetSlowness;
 import io.varve.metadata.command.CommandBody.TakeDirectoryOffline;
 import io.varve.metadata.command.CommandBody.UnfenceBroker;
 import io.varve.metadata.command.CommandBody.UnregisterBroker;
@@ -170,6 +171,8 @@ public final class MetadataMachine {
             return MoveCommands.alter(draft, c);
         } else if (body instanceof SetBrokerDuty c) {
             return DutyCommands.setDuty(draft, c);
+        } else if (body instanceof SetSlowness c) {
+            return DutyCommands.setSlowness(draft, c, nowMillis);
         } else if (body instanceof UnregisterBroker c) {
             return DutyCommands.unregister(draft, c);
         } else if (body instanceof RaiseFeatureLevel c) {

@@ -28,6 +28,7 @@ final class AckTracker {
 
     private final int selfId;
     private final Durability durability;
+    private int joiningId;
     private Member[] members;
     private int isrSize;
     private int minIsr = 1;
@@ -64,6 +65,12 @@ final class AckTracker {
         }
         isrSize = isr.size();
         minIsr = minInSync;
+        advance();
+    }
+
+    /** Makes the high watermark wait for one follower that is about to join (P19), or for none if the id is 0. */
+    void alsoWaitFor(int id) {
+        joiningId = id;
         advance();
     }
 
@@ -142,7 +149,7 @@ final class AckTracker {
         if (isrSize < minIsr) { // P15: |isr|, not |maximalIsr|
             return;
         }
-        long least = Long.MAX_VALUE;
+        long least = joiningId == 0 ? Long.MAX_VALUE : countedEndOffset(joiningId);
         for (Member member : members) {
             if (member.counts) {
                 if (!member.sessionDone) {

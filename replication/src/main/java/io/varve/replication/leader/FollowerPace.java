@@ -17,6 +17,7 @@ final class FollowerPace {
     private boolean flushDue; // something was sent that it has not flushed
     private long flushSinceNanos;
     private long heardNanos;
+    private long ackDelayNanos;
     private boolean leftForFlushes;
     private long unsteadyNanos; // when it was stalled, behind for too long, or gone last
 
@@ -53,6 +54,7 @@ final class FollowerPace {
         if (!marked || countedEndOffset < markEndOffset) {
             return;
         }
+        ackDelayNanos = nowNanos - markNanos;
         if (countedEndOffset >= newestEndOffset) {
             caughtUpAt(newestNanos);
             marked = false;
@@ -111,6 +113,11 @@ final class FollowerPace {
         return flushDue
                 && nowNanos - flushSinceNanos > bounds.flushStallNanos()
                 && heardNanos - flushSinceNanos >= bounds.flushStallNanos() / 2;
+    }
+
+    /** Returns how long the latest timed append took to be acknowledged. */
+    long ackDelayNanos() {
+        return ackDelayNanos;
     }
 
     void leavesForFlushes() {

@@ -11,17 +11,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which changes of the in-sync set the leader asks for, one at a time (P19-P23). The set itself changes only by metadata of a higher partition epoch: no
+ * Which changes of the in-sync set the leader asks for, one at a time (P19-P23, P53). The set itself changes only by metadata of a higher partition epoch: no
  * answer commits a proposal, and none takes it back, for nobody can know whether it was applied. *Confined to the partition loop.*
  */
 final class IsrChanges {
     private static final long REFUSED_PAUSE_NANOS = 100_000_000L;
+    private static final long LATE_ACK_NANOS = 25_000_000L;
 
     private final LedEpoch epoch;
     private final Followers followers;
     private final Trims trims;
     private final JoinRefusals refusals = new JoinRefusals();
     private final Durability durability;
+    private final JoinAssist assist;
+    private SlowFollowers slow = SlowFollowers.NONE;
     private PartitionState state;
     private List<Integer> counted;
     private @Nullable InSyncProposal pending;
@@ -43,6 +46,7 @@ final class IsrChanges {
         this.followers = followers;
         this.trims = trims;
         this.durability = durability;
+        this.assist = new JoinAssist(epoch.acks, nowNanos);
         this.state = state;
         this.counted = state.isr();
         this.quietUntilNanos = nowNanos;
@@ -64,9 +68,17 @@ final class IsrChanges {
             }
         }
         count();
+        assist.end();
     }
 
+    /** Ends the wait for a joining follower if it is overdue, which may advance the high watermark. */
+    void tick(long nowNanos) {
+        assist.expire(nowNanos);
+    }
+
+    /** Called after the nodes or the partition have changed. */
     void membersChanged() {
+        slow = SlowFollowers.of(state, epoch.members());
         refusals.membersChanged(epoch.members());
     }
 
@@ -113,7 +125,21 @@ final class IsrChanges {
         List<Integer> wanted = wanted(nowNanos);
         if (!wanted.equals(state.isr())) {
             propose(wanted, nowNanos);
+        } else {
+            assistJoin(nowNanos);
         }
+    }
+
+    private void assistJoin(long nowNanos) { // P19
+        for (FollowerSession follower : followers.all()) {
+            if (!state.isr().contains(follower.node)
+                    && JoinAssist.keepsUp(follower, nowNanos)
+                    && isAdmissible(follower, nowNanos)) {
+                assist.offer(follower.node, slow.recalls(follower.node), nowNanos);
+                return;
+            }
+        }
+        assist.withdraw();
     }
 
     /** Nearly always, and after every turn: worth not to look further. */
@@ -121,6 +147,7 @@ final class IsrChanges {
         for (FollowerSession follower : followers.all()) {
             if (!follower.pace.isPrompt()
                     || follower.cannotFollow()
+                    || slow.excludes(follower.node)
                     || !state.isr().contains(follower.node)) {
                 return false;
             }
@@ -137,11 +164,16 @@ final class IsrChanges {
             }
         }
         for (FollowerSession follower : followers.all()) {
-            boolean stalls = durability == Durability.FLUSHED && follower.pace.isStalled(nowNanos);
+            boolean stalls = durability == Durability.FLUSHED
+                    && follower.pace.isStalled(nowNanos)
+                    && !slow.recalls(follower.node);
             if (stalls && stay.contains(follower.node) && stay.size() - 1 >= state.minIsr()) {
                 stay.remove((Integer) follower.node);
                 follower.pace.leavesForFlushes();
             }
+        }
+        if (stay.size() == state.isr().size()) {
+            removeSlow(stay);
         }
         if (stay.size() < state.isr().size()) {
             return stay;
@@ -154,14 +186,27 @@ final class IsrChanges {
         return stay;
     }
 
+    /** P53. A slow disk need not delay a {@code written} partition, so there the follower stays until it does. */
+    private void removeSlow(List<Integer> isr) {
+        for (FollowerSession follower : followers.all()) {
+            boolean delaysCommits = durability == Durability.FLUSHED || follower.pace.ackDelayNanos() >= LATE_ACK_NANOS;
+            if (delaysCommits && slow.excludes(follower.node)) {
+                isr.remove((Integer) follower.node);
+            }
+        }
+    }
+
     private boolean mayJoin(FollowerSession follower, long nowNanos) { // P19
         long match = epoch.acks.countedEndOffset(follower.node);
+        return match >= epoch.acks.highWatermark() && match >= epoch.startOffset && isAdmissible(follower, nowNanos);
+    }
+
+    private boolean isAdmissible(FollowerSession follower, long nowNanos) {
         return follower.isStreaming()
                 && follower.isBoundTo(brokerEpoch(follower.node))
                 && epoch.members().isEligible(follower.node)
-                && match >= epoch.acks.highWatermark()
-                && match >= epoch.startOffset
-                && !isOnProbation(follower, nowNanos)
+                && !slow.excludes(follower.node) // P53
+                && (slow.recalls(follower.node) || !isOnProbation(follower, nowNanos)) // P54
                 && !refusals.stand(follower, nowNanos)
                 && trims.areStoredBy(follower); // P45
     }
@@ -206,7 +251,7 @@ final class IsrChanges {
     }
 
     boolean isPending() {
-        return pending != null;
+        return pending != null || assist.isWaiting();
     }
 
     List<Integer> isr() {

@@ -43,7 +43,8 @@ public final class IsrFlapTracker {
         }
         partitionEpoch = now.partitionEpoch();
         for (int node : isr) {
-            if (!now.isr().contains(node) && now.replicas().contains(node)) {
+            // The controller has its own waiting period for a slow node (P51).
+            if (!now.isr().contains(node) && now.replicas().contains(node) && !members.isSlow(node)) {
                 left(node, members.brokerEpoch(node).orElse(-1), nowNanos);
             }
         }

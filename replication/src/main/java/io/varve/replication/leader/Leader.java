@@ -401,6 +401,10 @@ public final class Leader {
 
     /** Time passed: appends whose deadline has come are answered INDETERMINATE. What else is due, {@link #endOfTurn} does. */
     public void tick(long nowNanos) {
+        if (inSync.isPending()) {
+            inSync.tick(nowNanos);
+            progressed();
+        }
         unanswered.expire(nowNanos);
         latestNanos = nowNanos;
         if (held != null) {

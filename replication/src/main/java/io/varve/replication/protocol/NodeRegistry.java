@@ -13,4 +13,14 @@ public interface NodeRegistry {
 
     /** Returns whether the node may be in an ISR: it is registered, unfenced and not shutting down (P19, P21). */
     boolean isEligible(int nodeId);
+
+    /** Returns whether the controller has marked the node as slow (P51). */
+    default boolean isSlow(int nodeId) {
+        return false;
+    }
+
+    /** Returns whether the node is drained, and so is expected to stop soon (P54). */
+    default boolean isDrained(int nodeId) {
+        return false;
+    }
 }

@@ -28,11 +28,16 @@ public record PartitionState(
      * @param replicas node ids, the preferred leader first
      * @param added those among them that a move adds (P43)
      * @param bytesPerSecond how fast these get what they lack, over all partitions that the leader leads; 0 for no limit
+     * @param moving whether a reassignment is in progress, which may also only remove replicas
      */
-    public record Assignment(List<Integer> replicas, List<Integer> added, long bytesPerSecond) {
+    public record Assignment(List<Integer> replicas, List<Integer> added, long bytesPerSecond, boolean moving) {
         public Assignment {
             replicas = List.copyOf(replicas);
             added = List.copyOf(added);
+        }
+
+        public Assignment(List<Integer> replicas, List<Integer> added, long bytesPerSecond) {
+            this(replicas, added, bytesPerSecond, !added.isEmpty());
         }
     }
 

@@ -39,6 +39,8 @@ final class LeaderStage extends SolePort implements AutoCloseable {
     static final class Nodes implements NodeRegistry {
         final TreeMap<Integer, Long> brokerEpochs = new TreeMap<>();
         final TreeSet<Integer> ineligible = new TreeSet<>();
+        final TreeSet<Integer> slow = new TreeSet<>();
+        final TreeSet<Integer> drained = new TreeSet<>();
         long metadataIndex = 100;
 
         Nodes(int... nodes) {
@@ -61,6 +63,16 @@ final class LeaderStage extends SolePort implements AutoCloseable {
         @Override
         public boolean isEligible(int nodeId) {
             return brokerEpochs.containsKey(nodeId) && !ineligible.contains(nodeId);
+        }
+
+        @Override
+        public boolean isSlow(int nodeId) {
+            return slow.contains(nodeId);
+        }
+
+        @Override
+        public boolean isDrained(int nodeId) {
+            return drained.contains(nodeId);
         }
     }
 

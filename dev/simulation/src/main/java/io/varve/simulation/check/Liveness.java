@@ -5,12 +5,13 @@ import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.BrokerImage.Duty;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.SlowReplicas;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
 /**
- * What a cluster comes back to by itself once nothing disturbs it (L1-L6, L8, L9): every partition has a leader, everybody
+ * What a cluster comes back to by itself once nothing disturbs it (L1-L6, L8, L9, L13): every partition has a leader, everybody
  * who lives is in sync, all logs end at one high watermark, nobody waits for an answer, nothing deleted is left,
  * nothing is under way between nodes, every move has ended, and nobody leads who is only to follow.
  */
@@ -41,6 +42,9 @@ final class Liveness {
             }
         }
         for (int node : evidence.cluster.nodes()) {
+            if (SlowReplicas.isSlow(image, node)) {
+                missing.add(new Violation("L13", null, "node " + node + " is still marked as slow"));
+            }
             long bytes = evidence.cluster.bytesInFlight(node);
             if (bytes > 0) {
                 missing.add(new Violation("L6", null, "node " + node + " counts " + bytes + " bytes as under way"));

@@ -96,7 +96,9 @@ public enum FaultClass {
      * A voter is down for the duration. Then all nodes stop, and the quorum is re-formed from that voter. The other voters come back with their old disks
      * if 3 divides {@code amount}, and otherwise with empty ones.
      */
-    QUORUM_LOSS(1);
+    QUORUM_LOSS(1),
+    /** For long enough to be noticed, every flush of the node takes {@code amount} ms more, or every round trip to it if that is odd. */
+    SLOW_NODE(1);
 
     private final double perMinute;
 

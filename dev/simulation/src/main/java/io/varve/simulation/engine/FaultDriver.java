@@ -185,6 +185,9 @@ public final class FaultDriver {
             case SLOW_LINK:
                 network.slow(fault.node(), fault.nodes().get(1), fault.amount(), new Latency(MILLI, 20 * MILLI));
                 return true;
+            case SLOW_NODE:
+                slowNode(fault, fault.amount() * MILLI);
+                return true;
             case CONTROLLER_FAILOVER:
                 log.failover();
                 return true;
@@ -202,11 +205,7 @@ public final class FaultDriver {
                 return true;
             case CONTROLLED_RESTART:
                 return shutDown(fault.node(), fault.durationNanos());
-            case TOPIC_CREATE:
-            case TOPIC_DELETE:
-            case TOPIC_RECREATE:
-            case PARTITION_ADD:
-            case MIN_ISR:
+            case TOPIC_CREATE, TOPIC_DELETE, TOPIC_RECREATE, PARTITION_ADD, MIN_ISR:
             case PREFERRED_ELECTION:
             case OPERATOR:
             case MOVE:
@@ -228,6 +227,9 @@ public final class FaultDriver {
                 break;
             case SLOW_LINK:
                 network.endSlow(fault.node(), fault.nodes().get(1));
+                break;
+            case SLOW_NODE:
+                slowNode(fault, 0);
                 break;
             case AMBIGUOUS_COMMANDS:
                 log.setAmbiguity(0, 0);
@@ -251,6 +253,19 @@ public final class FaultDriver {
                 break;
             default:
                 nodes.end(fault);
+        }
+    }
+
+    private void slowNode(Fault fault, long delayNanos) {
+        if (fault.amount() % 2 == 0) {
+            target.delayFlushes(fault.node(), delayNanos);
+            return;
+        }
+        var latency = new Latency(Latency.LOCAL.baseNanos() + delayNanos, Latency.LOCAL.tailNanos());
+        for (int other : processes.keySet()) {
+            if (other != fault.node()) {
+                network.slow(other, fault.node(), 0, latency);
+            }
         }
     }
 

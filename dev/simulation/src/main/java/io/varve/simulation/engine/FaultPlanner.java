@@ -9,7 +9,7 @@ import java.util.Set;
 
 /**
  * Draws plans of faults. Each seed has classes of its own, each at a rate of its own: what all seeds have a little of, none has enough of to find what only a
- * lot of it, without anything else, would find. One seed in ten has no faults, and one in ten a single class.
+ * lot of it, without anything else, would find. One seed in ten has no faults or only a slow node, and one in ten a single class.
  *
  * <p>Machines lose their power together in one seed of four only: where that happens, a {@code written} topic may lose records, as it says, and a check that
  * excuses a loss sees less.
@@ -42,7 +42,8 @@ public final class FaultPlanner {
             FaultClass.DUTY,
             FaultClass.EVACUATION,
             FaultClass.VOTERS,
-            FaultClass.QUORUM_LOSS);
+            FaultClass.QUORUM_LOSS,
+            FaultClass.SLOW_NODE);
 
     /** The plan of a seed: the same for ever, as long as nobody changes this class. */
     public static FaultPlan plan(long seed, Shape shape) {
@@ -83,9 +84,14 @@ public final class FaultPlanner {
         }
         for (FaultClass what : APART) {
             SimRandom apart = random.stream(what.name());
-            if (kind > 1 && apart.chance(what == FaultClass.QUORUM_LOSS ? 0.15 : 0.35)) {
+            if (kind > 1
+                    && apart.chance(what == FaultClass.QUORUM_LOSS || what == FaultClass.SLOW_NODE ? 0.15 : 0.35)) {
                 new FaultPlanner(apart, shape).draw(what, 1, faults);
             }
+        }
+        // L13 has a deadline only when nothing else goes wrong.
+        if (kind == 0 && !shape.mqtt() && random.nextInt(3) == 0) {
+            faults.add(fault(FaultClass.SLOW_NODE, BEGIN_NANOS));
         }
         return faults;
     }
@@ -130,6 +136,8 @@ public final class FaultPlanner {
             case STREAM_BREAK -> new Fault(at, what, some(2), 0, 0);
             case SLOW_LINK -> new Fault(at, what, some(2), lastNanos(), random.logUniform(2_000, 1_000_000));
             case SLOW_DISK -> new Fault(at, what, some(1), lastNanos(), random.logUniform(500, 300_000));
+            case SLOW_NODE ->
+                new Fault(at, what, some(1), random.between(20 * SECOND, 27 * SECOND), random.between(80, 200));
             case FLUSH_STALL -> new Fault(at, what, some(1), random.logUniform(300 * MILLI, 15 * SECOND), 0);
             case IO_ERROR -> new Fault(at, what, some(1), downNanos(), random.logUniform(1, 100));
             case DISK_FULL -> new Fault(at, what, some(1), lastNanos(), 0);

@@ -20,6 +20,9 @@ public interface FaultTarget {
     /** Every operation of its disk takes that much longer, on average; 0 ends it. */
     void slowDisk(int node, long nanos);
 
+    /** Every flush of its disk takes exactly that much longer; 0 ends it. */
+    void delayFlushes(int node, long nanos);
+
     /** No flush that begins from now on ends, until it is switched off; then all of them do. */
     void stallFlushes(int node, boolean stall);
 

@@ -5,6 +5,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.simulation.check.Checker;
+import io.varve.simulation.check.SlowNodeCheck;
 import io.varve.simulation.check.Violation;
 import io.varve.simulation.engine.FaultPlan;
 import io.varve.simulation.engine.Scheduler;
@@ -60,6 +61,7 @@ public final class ClusterRun implements SeedRun {
         private final World world;
         private final Scheduler scheduler;
         private final Checker checker;
+        private final SlowNodeCheck slowNodes;
         private final ClientWorkload traffic;
         private final Map<LogId, Integer> epochs = new HashMap<>();
         private long elections;
@@ -72,6 +74,7 @@ public final class ClusterRun implements SeedRun {
             this.world = new World(plan, trace);
             this.scheduler = world.scheduler();
             this.checker = world.checker();
+            this.slowNodes = new SlowNodeCheck(plan);
             this.traffic = new ClientWorkload(world, world.operatorView());
             world.administration(traffic);
         }
@@ -114,6 +117,7 @@ public final class ClusterRun implements SeedRun {
 
         private void committed(MetadataImage image) {
             checker.committed(image);
+            slowNodes.committed(image, scheduler.now());
             for (TopicImage topic : image.topics().all()) {
                 for (PartitionImage p : topic.partitions()) {
                     Integer before = epochs.put(new LogId(topic.id(), p.partition()), p.leaderEpoch());
@@ -168,7 +172,10 @@ public final class ClusterRun implements SeedRun {
             } else if (traffic.waitingForCoordinators() > 0) {
                 fail("L10", traffic.waitingForCoordinators() + " calls to transaction coordinators have no answer");
             } else {
-                traffic.missingOfDevices().stream().findFirst().ifPresent(this::fail);
+                traffic.missingOfDevices().stream()
+                        .findFirst()
+                        .or(slowNodes::violation)
+                        .ifPresent(this::fail);
             }
         }
 

@@ -120,7 +120,7 @@ final class ControlPlane {
                 quorum,
                 process.node(),
                 incarnation,
-                ControllerSettings.DEFAULT,
+                ControllerSettings.DEFAULT.with(TightLimits.SLOW_NODES),
                 new SimReach(process, world.network()),
                 RunningNode.TASKS);
         MetadataStream former = stream;

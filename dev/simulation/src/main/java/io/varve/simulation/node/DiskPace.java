@@ -17,6 +17,7 @@ final class DiskPace {
     private final Scheduler scheduler;
     private final List<Runnable> stalled = new ArrayList<>();
     private long extraNanos;
+    private long flushDelayNanos;
     private boolean stalls;
 
     DiskPace(Scheduler scheduler) {
@@ -26,6 +27,10 @@ final class DiskPace {
     /** Everything takes that much longer, on average; 0 for as it should. */
     void slow(long meanNanos) {
         extraNanos = meanNanos;
+    }
+
+    void delayFlushes(long nanos) {
+        flushDelayNanos = nanos;
     }
 
     /** While this is on, no flush begins; all of them do when it is switched off. */
@@ -53,7 +58,7 @@ final class DiskPace {
 
     long nanos(IoPool.Step step, SimRandom random) {
         long mean = flushes(step) ? FLUSH_NANOS : WRITE_NANOS;
-        return mean + random.exponential(mean) + slowness(random);
+        return mean + random.exponential(mean) + slowness(random) + (flushes(step) ? flushDelayNanos : 0);
     }
 
     long readNanos(SimRandom random) {

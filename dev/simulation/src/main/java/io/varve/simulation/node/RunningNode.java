@@ -4,16 +4,15 @@ package io.varve.simulation.node;
 import io.varve.loop.Loop;
 import io.varve.metadata.VoterSet;
 import io.varve.metadata.command.BrokerRef;
-import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.command.CommandBody.ResignLeadership;
 import io.varve.metadata.controller.ReplicaAnswer;
-import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.metadata.stream.MetadataUpdate;
 import io.varve.node.config.MembershipConfig;
+import io.varve.node.health.LatencySampler;
+import io.varve.node.health.TimedPeers;
 import io.varve.node.partition.DamagedReplicas;
 import io.varve.node.partition.ReplicaMetadata;
 import io.varve.node.partition.ReplicaReports;
@@ -89,6 +88,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     private final List<VirtualLoop> loops = new ArrayList<>();
     private final NodeReplicas replicas;
     private final SimPeers peers;
+    private final TimedPeers timedPeers;
     private final ReplicaPush push;
     private final BrokerSession broker;
     private final ControlPlane control;
@@ -119,6 +119,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         NodeIdentity self = new NodeIdentity(world.clusterId(), host.nodeId(), incarnation, ProtocolRange.CURRENT);
         this.control = new ControlPlane(world, process, this::openLoop, incarnation);
         this.peers = new SimPeers(host.nodeId(), world.network(), this::openLoop);
+        this.timedPeers = new TimedPeers(peers);
         LoopGroup partitionLoops =
                 new LoopGroup(PARTITION_LOOPS, TAIL_CACHE_BYTES, this::openLoop, new CatchUps(TightLimits.CATCH_UPS));
         this.push = new ReplicaPush(
@@ -126,7 +127,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
                 new PushDependencies(partitionLoops, this::partition, this),
                 PushSettings.forBatchesUpTo(MAX_BATCH_BYTES, "simulation"),
                 new InSyncRequests(host.nodeId(), control.controller()::alterPartition),
-                peers,
+                timedPeers,
                 host::linkSettings);
         this.replicas = new NodeReplicas(
                 this,
@@ -143,7 +144,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         this.broker = new BrokerSession(
                 this::openLoop,
                 control.voters(),
-                registration(incarnation, stoppedCleanly),
+                host.registration(directory, epochs, stoppedCleanly),
                 epochs,
                 new MembershipConfig(HEARTBEAT, SESSION),
                 TASKS,
@@ -177,6 +178,9 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
             push.registered(self.brokerEpoch());
         });
         broker.start();
+        LatencySampler latencies = timedPeers.sampler(loop::nowNanos, io::probe);
+        broker.reportLatencies(latencies::report);
+        every(LatencySampler.INTERVAL.toNanos(), "sample latencies", () -> latencies.sample(image()));
         every(TICK_NANOS, "tick", this::tick);
         every(CHECKPOINT_NANOS, "checkpoint", this::checkpoint);
         if (world.plan().shape().endNanos() > 0) { // A scripted run has no end, and its records must stay.
@@ -220,23 +224,6 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     Partition partition(LogId id) {
         HostedReplica found = replicas.find(id);
         return found == null ? null : found.partition();
-    }
-
-    /** What a process says first: who it is, and what it found on its disk. */
-    private RegisterBroker registration(UUID incarnation, boolean stoppedCleanly) throws IOException {
-        List<ReplicaId> damaged = directory.logs().values().stream()
-                .filter(log -> log.damage().isPresent())
-                .map(log -> new ReplicaId(log.id().topicId(), log.id().partition()))
-                .toList();
-        return new RegisterBroker(
-                host.nodeId(),
-                new BrokerImage.Identity(directory.identity().directoryId(), incarnation),
-                List.of(),
-                "",
-                host.features(),
-                epochs.stored(),
-                stoppedCleanly,
-                damaged);
     }
 
     /** What is thrown ends the run: nothing here may fail. */

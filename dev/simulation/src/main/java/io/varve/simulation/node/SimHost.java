@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
+import io.varve.metadata.command.CommandBody.RegisterBroker;
+import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.ReplicaId;
+import io.varve.node.registration.BrokerEpochs;
 import io.varve.replication.link.LinkSettings;
 import io.varve.simulation.check.Stop;
 import io.varve.simulation.engine.NodeProcess;
@@ -358,5 +362,23 @@ public final class SimHost {
         if (process.alive()) {
             throw new IllegalStateException("node " + nodeId + " runs");
         }
+    }
+
+    /** What a process says first: who it is, and what it found on its disk. */
+    RegisterBroker registration(DataDirectory directory, BrokerEpochs epochs, boolean stoppedCleanly)
+            throws IOException {
+        List<ReplicaId> damaged = directory.logs().values().stream()
+                .filter(log -> log.damage().isPresent())
+                .map(log -> new ReplicaId(log.id().topicId(), log.id().partition()))
+                .toList();
+        return new RegisterBroker(
+                nodeId,
+                new BrokerImage.Identity(directory.identity().directoryId(), incarnation()),
+                List.of(),
+                "",
+                features(),
+                epochs.stored(),
+                stoppedCleanly,
+                damaged);
     }
 }

@@ -62,6 +62,11 @@ final class SimIo implements IoPool {
         }
     }
 
+    /** Takes as long as a flush, and changes no file. */
+    CompletableFuture<Void> probe() {
+        return CompletableFuture.runAsync(() -> {}, task -> execute(Step.FLUSH, task));
+    }
+
     private void start(Step step, Work work) {
         if (pace.isStalled(step)) {
             long incarnation = process.incarnation(); // a stall outlasts a crash, and the work must not

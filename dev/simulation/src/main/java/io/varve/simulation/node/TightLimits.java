@@ -2,6 +2,7 @@
 package io.varve.simulation.node;
 
 import io.varve.group.GroupSettings;
+import io.varve.metadata.controller.SlowNodeSettings;
 import io.varve.metadata.image.TopicImage;
 import io.varve.node.partition.TopicSettings;
 import io.varve.queue.state.QueueStates;
@@ -41,6 +42,10 @@ final class TightLimits {
     /** Whoever left again and again must be back before the end of a run. */
     private static final LeaderSettings.Steadiness STEADINESS =
             new LeaderSettings.Steadiness(8 * SECOND_NANOS, 30 * SECOND_NANOS, 20 * SECOND_NANOS);
+
+    /** A node that was slow must be back before the end of a run. */
+    static final SlowNodeSettings SLOW_NODES =
+            new SlowNodeSettings(SlowNodeSettings.DEFAULT.threshold(), Duration.ofSeconds(2));
 
     private TightLimits() {}
 

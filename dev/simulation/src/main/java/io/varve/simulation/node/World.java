@@ -240,6 +240,11 @@ public final class World implements FaultTarget {
     }
 
     @Override
+    public void delayFlushes(int node, long nanos) {
+        host(node).pace().delayFlushes(nanos);
+    }
+
+    @Override
     public void slowDisk(int node, long nanos) {
         host(node).pace().slow(nanos);
     }

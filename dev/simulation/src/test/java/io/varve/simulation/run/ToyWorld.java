@@ -207,6 +207,9 @@ final class ToyWorld implements SeedRun {
         }
 
         @Override
+        public void delayFlushes(int node, long nanos) {}
+
+        @Override
         public void slowDisk(int node, long nanos) {}
 
         @Override

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.bootstrap;
+
+import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.runtime.SteadyTimer;
+import io.varve.metadata.runtime.TaskWatch;
+import io.varve.node.health.LatencySampler;
+import io.varve.storage.file.FileStore;
+import io.varve.storage.file.RealFiles;
+import io.varve.storage.file.StoreFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the probes by which the controller finds slow nodes (P51), and logs its verdict on this node. */
+final class LatencyStep implements NodeStep {
+    private static final Logger LOG = LoggerFactory.getLogger(LatencyStep.class);
+    private static final int PROBE_BYTES = 4096;
+    private static final long STOP_SECONDS = 2;
+
+    private final CoreSteps base;
+    private final PushStep push;
+    private final FileStore files = new RealFiles();
+    private final SteadyTimer timer;
+    /** The probe has its own thread, so that it neither waits behind the logs nor delays the samples. */
+    private final SteadyTimer diskThread;
+
+    private boolean wasSlow; // confined to the timer
+
+    LatencyStep(CoreSteps base, PushStep push, TaskWatch tasks) {
+        this.base = base;
+        this.push = push;
+        this.timer = new SteadyTimer("latency-sampler", tasks);
+        this.diskThread = new SteadyTimer("disk-probe", tasks);
+    }
+
+    @Override
+    public String name() {
+        return "latency probes";
+    }
+
+    @Override
+    public void start() {
+        if (base.config().cluster().membership().slowThreshold().isZero()) {
+            return;
+        }
+        LatencySampler sampler =
+                push.timedPeers().sampler(System::nanoTime, () -> CompletableFuture.runAsync(this::flush, diskThread));
+        base.broker().session().reportLatencies(sampler::report);
+        timer.every("measuring latencies", LatencySampler.INTERVAL, () -> {
+            MetadataImage image = base.metadata().source().image();
+            sampler.sample(image);
+            image.broker(base.config().identity().id()).ifPresent(this::logChange);
+        });
+    }
+
+    private void flush() {
+        if (base.data().directory().failure().isPresent()) { // P36
+            return;
+        }
+        Path path = base.config().storage().directory().resolve(".probe");
+        try (StoreFile file = files.open(path, files.exists(path) ? FileStore.Mode.WRITE : FileStore.Mode.CREATE)) {
+            file.writeFully(ByteBuffer.allocate(PROBE_BYTES).putLong(0, System.nanoTime()), 0);
+            file.force();
+        } catch (IOException e) {
+            // A full or failed disk is reported by the logs that are on it.
+            LOG.debug("could not write {}", path, e);
+        }
+    }
+
+    private void logChange(BrokerImage self) {
+        if (self.isSlow() != wasSlow) {
+            wasSlow = self.isSlow();
+            self.liveness()
+                    .slowness()
+                    .ifPresentOrElse(
+                            slowness ->
+                                    LOG.warn("{}; other nodes take over where they can", slowness.describe(self.id())),
+                            () -> LOG.info("node {} is no longer marked as slow", self.id()));
+        }
+    }
+
+    @Override
+    public void stop() throws InterruptedException {
+        for (SteadyTimer thread : List.of(timer, diskThread)) {
+            thread.shutdown();
+            thread.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.health;
+
+import io.varve.loop.Loop;
+import io.varve.node.push.PeerTransport;
+import io.varve.replication.link.PeerFrame;
+import io.varve.replication.protocol.PeerStream;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * A transport that times the heartbeats of the replication links. Only the control stream counts, because on the others a heartbeat waits behind
+ * records. <i>Thread-safe.</i>
+ */
+public final class TimedPeers implements PeerTransport {
+    private final PeerTransport transport;
+    private final List<Loop> loops = new CopyOnWriteArrayList<>();
+    private Map<Integer, Long> shortestNanos = new HashMap<>(); // guarded by this
+
+    public TimedPeers(PeerTransport transport) {
+        this.transport = transport;
+    }
+
+    /** Returns a sampler of these links, and of the disk that {@code flush} writes to. */
+    public LatencySampler sampler(LongSupplier clock, Supplier<CompletableFuture<Void>> flush) {
+        return new LatencySampler(clock, flush, this::visitLoops, this::takeRoundTrips);
+    }
+
+    private CompletableFuture<Void> visitLoops() {
+        return CompletableFuture.allOf(loops.stream()
+                .map(loop -> CompletableFuture.runAsync(() -> {}, loop::post))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    private synchronized Map<Integer, Long> takeRoundTrips() {
+        Map<Integer, Long> taken = shortestNanos;
+        shortestNanos = new HashMap<>();
+        return taken;
+    }
+
+    private synchronized void answered(int node, long nanos) {
+        shortestNanos.merge(node, nanos, Math::min);
+    }
+
+    @Override
+    public Loop open(String name, Runnable endOfTurn, Consumer<Throwable> onFailure) {
+        Loop loop = transport.open(name, endOfTurn, onFailure);
+        loops.add(loop);
+        return loop;
+    }
+
+    @Override
+    public void serve(Inbox inbox) {
+        transport.serve(inbox);
+    }
+
+    @Override
+    public Dialled dial(Loop loop, int node, PeerStream kind, long streamId, Events events) {
+        return transport.dial(
+                loop, node, kind, streamId, kind == PeerStream.CONTROL ? timed(loop, node, events) : events);
+    }
+
+    private Events timed(Loop loop, int node, Events events) {
+        return new Events() {
+            @Override
+            public void onReady(Dialled stream) {
+                events.onReady(stream);
+            }
+
+            @Override
+            public void onFrame(Dialled stream, PeerFrame frame) {
+                if (frame instanceof PeerFrame.PulseAnswer answer) {
+                    answered(node, loop.nowNanos() - answer.sentNanos());
+                }
+                events.onFrame(stream, frame);
+            }
+
+            @Override
+            public void onEnded(Dialled stream, String why) {
+                events.onEnded(stream, why);
+            }
+        };
+    }
+}

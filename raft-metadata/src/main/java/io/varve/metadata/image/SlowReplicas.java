@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.metadata.image;
+
+import io.varve.metadata.image.BrokerImage.Duty;
+
+/** Tells from the metadata which replicas their leaders keep out of the ISR because they are slow (P53). */
+public final class SlowReplicas {
+    private SlowReplicas() {}
+
+    public static boolean isSlow(MetadataImage image, int node) {
+        return image.broker(node)
+                .filter(broker -> broker.eligible() && broker.isSlow())
+                .isPresent();
+    }
+
+    /** Returns whether the replica is out of the ISR on purpose, so that nothing should wait for it to join. */
+    public static boolean isExcluded(MetadataImage image, PartitionImage partition, int node) {
+        return isSlow(image, node) && partition.outOfSync().contains(node) && canSpareSlowReplicas(image, partition);
+    }
+
+    public static boolean canSpareSlowReplicas(MetadataImage image, PartitionImage partition) {
+        long dependable = partition.isr().stream()
+                .flatMap(node -> image.broker(node).stream())
+                .filter(broker -> !broker.isSlow() && broker.duty() != Duty.FOLLOW)
+                .count();
+        return partition.move().isEmpty() && dependable >= Math.max(2, partition.effectiveMinIsr());
+    }
+
+    /** Returns whether an ISR would fall below its minimum without this node, unless a slow replica joins it first (P54). */
+    public static boolean areNeededToReplace(MetadataImage image, int node) {
+        return image.brokers().values().stream().anyMatch(BrokerImage::isSlow)
+                && image.topics().all().stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .filter(p -> p.isr().contains(node) && p.isr().size() == p.effectiveMinIsr())
+                        .anyMatch(p -> p.outOfSync().stream().anyMatch(other -> isSlow(image, other)));
+    }
+}
