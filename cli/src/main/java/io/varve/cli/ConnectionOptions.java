@@ -164,12 +164,18 @@ public final class ConnectionOptions implements ConnectionMixin {
 
     /** A client that has found a node that answers. */
     public VarveClient client(Console console) {
+        return client(console, "");
+    }
+
+    /** The same for a client in a rack. */
+    public VarveClient client(Console console, String rack) {
         VarveClient client;
         boolean isAddressRead = false;
         try {
             VarveClient.Builder builder = VarveClient.builder()
                     .bootstrap(bootstrap(console))
                     .clientId("varve-cli")
+                    .rack(rack)
                     .requestTimeout(timeout(console));
             isAddressRead = true;
             secure(builder, console);

@@ -118,8 +118,9 @@ public final class VarveClient implements AutoCloseable {
         }
 
         /**
-         * Sets the rack that consumers report to their group coordinator. The default is empty, which means no rack.
-         * Consumers always read from the partition's leader, regardless of the rack.
+         * Sets the rack or availability zone in which this client runs. The default is empty, which means no rack.
+         * If the nodes have {@code replica.selector: rack}, consumers read from an in-sync replica whose
+         * {@code node.rack} is equal to it, and from the leader while there is none.
          */
         public Builder rack(String value) {
             rack = value;

@@ -260,6 +260,33 @@ class SeveralNodesTest {
     }
 
     @Test
+    void shouldReadFromTheFollowerThatTheLeaderNamesUntilItLeavesTheIsr() { // P56
+        FakeCluster.FakeTopic topic = cluster.createTopic("t", 1);
+        cluster.follow(topic, 2);
+        try (VarveClient near = VarveClient.builder()
+                        .bootstrap(cluster.addresses())
+                        .rack("b")
+                        .build();
+                Producer<String, String> p = producer();
+                Consumer<String, String> c = near.consumer(Serde.string(), Serde.string())
+                        .startFrom(Start.EARLIEST)
+                        .build()) {
+            c.assign(List.of(T0));
+            p.sendSync(record(0, "v0"));
+            assertThat(read(c, 1)).containsExactly("v0");
+            assertThat(cluster.node(2).addsSeen).isEqualTo(1);
+
+            cluster.follow(topic, 3); // Node 2 does not end the subscription.
+            while (cluster.node(3).addsSeen == 0) {
+                assertThat(c.poll(Duration.ofMillis(10)).isEmpty()).isTrue();
+            }
+            p.sendSync(record(0, "v1"));
+            cluster.node(3).push();
+            assertThat(read(c, 1)).containsExactly("v1");
+        }
+    }
+
+    @Test
     void shouldReadOnWhenTheLeaderIsKilledOrStandsStill() {
         cluster.createTopic("t", 1);
         try (Producer<String, String> p = producer();

@@ -16,10 +16,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the committed batches of one partition in order, from an offset on, for ever. At the tail it takes them from the chunks that the leader just
+ * Reads the committed batches of one partition in order, from an offset on, for ever. At the tail it takes them from the chunks that the replica just
  * appended, on the loop; behind the tail from the files, on the pool for cold reads, one read at a time. Its position moves on the loop only and every
  * batch goes through it, so that a change between the two neither repeats nor leaves out a batch.
  *
@@ -37,6 +38,7 @@ public final class PartitionReader {
     private final ReadSource source;
     private final ReadRequest request;
     private final ReadListener listener;
+    private final IntPredicate canFollowerServe;
     private final AtomicLong grantedBytes;
     private final AtomicLong consumedBytes = new AtomicLong();
     private final List<Chunk> gathered = new ArrayList<>();
@@ -57,6 +59,7 @@ public final class PartitionReader {
         this.source = source;
         this.request = request;
         this.listener = listener;
+        this.canFollowerServe = node -> source.canFollowerServe(node, position);
         this.grantedBytes = new AtomicLong(request.creditBytes());
         this.position = request.offset();
     }
@@ -114,10 +117,12 @@ public final class PartitionReader {
     void pump() {
         source.loop().assertInLoop();
         while (!closed && !ended && !reading) {
-            OffsetAnswer.Refused refused = source.whyNotReadable(request.leaderEpoch());
+            OffsetAnswer.Refused refused = source.whyNotReadable(request.leaderEpoch(), request.allowsFollower());
             // Committed records are safe to serve from a deposed leader (I11). A reader that needs more must look for a
             // newer leader.
-            if (refused == null && (position >= visibleEnd() || request.lastReadEpoch() > source.leaderEpoch())) {
+            if (refused == null
+                    && source.isLeader()
+                    && (position >= visibleEnd() || request.lastReadEpoch() > source.leaderEpoch())) {
                 refused = source.whyEndUnknown();
             }
             if (refused == null && isTruncated()) {
@@ -128,6 +133,9 @@ public final class PartitionReader {
             }
             if (refused != null) {
                 end(refused.reason(), refused.message());
+                return;
+            }
+            if (isRedirected()) {
                 return;
             }
             if (paused || position >= visibleEnd()) { // P17, P18: wait, also in (hw, leo]
@@ -147,6 +155,24 @@ public final class PartitionReader {
         }
     }
 
+    /** Whether the listener has sent its consumer to a follower; then the reader has ended (P56). */
+    private boolean isRedirected() {
+        int follower = source.isLeader() ? listener.redirect(position, canFollowerServe) : 0;
+        if (follower != 0) {
+            ended = true;
+            source.remove(this);
+            source.redirectedTo(follower);
+        }
+        return follower != 0;
+    }
+
+    /** P55: a follower's log may differ from the leader's at both ends, so it never gives an answer that would move or stop a consumer. */
+    private void deferToLeader() {
+        end(
+                RejectReason.NOT_LEADER_OR_FOLLOWER,
+                "partition " + source.name() + ": this follower cannot serve offset " + position);
+    }
+
     private long visibleEnd() {
         return request.isolation() == ReadIsolation.COMMITTED
                 ? source.lastStableOffset()
@@ -155,7 +181,7 @@ public final class PartitionReader {
 
     /**
      * Whether this log lost, in an unclean election, what was read before the offset; then the reader has ended (P32). Looks
-     * once: while one leader leads, its log is never cut.
+     * once: no reader outlives a truncation.
      */
     private boolean isTruncated() {
         int epoch = request.lastReadEpoch();
@@ -168,6 +194,10 @@ public final class PartitionReader {
         boolean same = position <= start || (position <= log.stagedEndOffset() && log.epochAt(position - 1) == epoch);
         if (same) {
             return false;
+        }
+        if (!source.isLeader()) {
+            deferToLeader();
+            return true;
         }
         long end = Math.max(start, Math.min(position, endOfEpoch(log, epoch)));
         ended = true;
@@ -197,7 +227,7 @@ public final class PartitionReader {
             return null;
         }
         return new OffsetAnswer.Refused(
-                RejectReason.OFFSET_OUT_OF_RANGE,
+                source.isLeader() ? RejectReason.OFFSET_OUT_OF_RANGE : RejectReason.NOT_LEADER_OR_FOLLOWER, // P55
                 "partition " + source.name() + ": offset " + position + " is outside the range " + start + " to "
                         + end);
     }
@@ -366,6 +396,10 @@ public final class PartitionReader {
         long end = endOffsetOf(batches);
         if (end <= position) {
             batches.release();
+            if (!source.isLeader()) { // After a restart, its high watermark can lie inside a compacted batch.
+                deferToLeader();
+                return;
+            }
             throw new InvariantException("partition " + source.name() + ": a read at " + position
                     + " below the high watermark ended at " + end);
         }
@@ -376,6 +410,10 @@ public final class PartitionReader {
     }
 
     private void endByColdFailure(Throwable failure) {
+        if (!source.isLeader()) {
+            deferToLeader();
+            return;
+        }
         if (!(failure instanceof LogException storage)) {
             end(RejectReason.UNKNOWN_SERVER_ERROR, "partition " + source.name() + ": a read failed: " + failure);
             return;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import java.util.function.IntPredicate;
+
 /**
  * Receives what a {@link PartitionReader} reads, in order. Unless a method says otherwise, it is called on the
  * partition's loop. An implementation must only enqueue work: it must not block, throw or serialize a message.
@@ -37,4 +39,14 @@ public interface ReadListener {
 
     /** Called when the reader has ended by itself. No call follows. It is not called for a reader that was closed. */
     void onEnd(RejectReason reason, String message);
+
+    /**
+     * Lets the listener send its consumer to a follower (P56). A leader calls it before each read, with an offset that it has validated.
+     *
+     * @param canServe tests whether a node is an in-sync follower that is connected and has reached the offset
+     * @return the follower, which ends the reader without another call, or 0 to read on
+     */
+    default int redirect(long offset, IntPredicate canServe) {
+        return 0;
+    }
 }

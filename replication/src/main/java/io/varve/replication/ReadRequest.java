@@ -9,9 +9,27 @@ package io.varve.replication;
  * @param leaderEpoch that the reader believes in, or {@link Append#ANY_EPOCH}
  * @param creditBytes how much may be delivered before {@link PartitionReader#addCredit}; at least one batch while above zero
  * @param windowBytes how much may be delivered and not yet be {@link PartitionReader#consumed}: what a slow receiver costs in memory
+ * @param allowsFollower whether an in-sync follower may serve the reader (P55)
  */
 public record ReadRequest(
-        long offset, int lastReadEpoch, int leaderEpoch, long creditBytes, int windowBytes, ReadIsolation isolation) {
+        long offset,
+        int lastReadEpoch,
+        int leaderEpoch,
+        long creditBytes,
+        int windowBytes,
+        ReadIsolation isolation,
+        boolean allowsFollower) {
+    /** Reads from the leader only. */
+    public ReadRequest(
+            long offset,
+            int lastReadEpoch,
+            int leaderEpoch,
+            long creditBytes,
+            int windowBytes,
+            ReadIsolation isolation) {
+        this(offset, lastReadEpoch, leaderEpoch, creditBytes, windowBytes, isolation, false);
+    }
+
     /** Reads uncommitted. */
     public ReadRequest(long offset, int lastReadEpoch, int leaderEpoch, long creditBytes, int windowBytes) {
         this(offset, lastReadEpoch, leaderEpoch, creditBytes, windowBytes, ReadIsolation.UNCOMMITTED);
@@ -20,5 +38,9 @@ public record ReadRequest(
     /** Without anything read before. */
     public ReadRequest(long offset, int leaderEpoch, long creditBytes, int windowBytes) {
         this(offset, 0, leaderEpoch, creditBytes, windowBytes);
+    }
+
+    public ReadRequest allowingFollower() {
+        return new ReadRequest(offset, lastReadEpoch, leaderEpoch, creditBytes, windowBytes, isolation, true);
     }
 }

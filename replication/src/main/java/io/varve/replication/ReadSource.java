@@ -17,8 +17,16 @@ interface ReadSource {
 
     LogTail tail();
 
-    /** Why nobody can read here now; null while the replica leads. */
-    OffsetAnswer.@Nullable Refused whyNotReadable(int leaderEpochOfReader);
+    boolean isLeader();
+
+    /** Whether this replica leads, and the node is an in-sync follower that is connected and has reached the offset (P56). */
+    boolean canFollowerServe(int node, long offset);
+
+    /** A consumer was sent to this follower. */
+    void redirectedTo(int node);
+
+    /** Why the reader cannot read here now; null if it can. */
+    OffsetAnswer.@Nullable Refused whyNotReadable(int leaderEpochOfReader, boolean allowsFollower);
 
     /** Why the high watermark may not be the end of the committed records; null while the replica leads and cannot have been deposed. */
     OffsetAnswer.@Nullable Refused whyEndUnknown();

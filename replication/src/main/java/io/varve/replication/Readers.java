@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import io.varve.replication.leader.FollowerView;
 import io.varve.replication.leader.Leader;
 import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.replica.Replica;
 import io.varve.storage.LogTail;
 import io.varve.storage.PartitionLog;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -14,8 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who reads a partition here, and what they may see: served while the replica leads. A reader that ends while it is called removes itself, so calls go over a
- * copy. *Confined to the partition loop.*
+ * Who reads a partition here, and what they may see: served while the replica leads, or follows in the ISR (P55).
+ * A reader that ends while it is called removes itself, so calls go over a copy. *Confined to the partition loop.*
  */
 final class Readers implements ReadSource {
     private final Partition partition;
@@ -26,7 +28,10 @@ final class Readers implements ReadSource {
     private final AbortedIndex aborted;
     private final Consumer<Throwable> onFailure;
     private Set<PartitionReader> readers = Collections.emptySet(); // of thousands of partitions few have any
-    private int servedEpoch; // 0 while the replica does not lead
+    private Set<Integer> followersWithConsumers = Set.of(); // It outlives a leader epoch, as a client's choice does.
+    private int servedEpoch; // 0 while the replica neither leads nor follows
+    private boolean isInSync;
+    private boolean isIsolated;
 
     Readers(
             Partition partition,
@@ -76,23 +81,33 @@ final class Readers implements ReadSource {
         }
     }
 
-    /** They look for the leader anew when this one's epoch is over. */
+    void inSync(boolean now) {
+        isInSync = now;
+    }
+
+    /** Sets whether the node has lost contact with the controller. */
+    void isolated(boolean now) {
+        isIsolated = now;
+    }
+
+    /** Ends all readers when the epoch is over or a truncation begins, so that no read in flight outlives either. */
     void roleChanged(ReplicaStatus now) {
         boolean leads = now.role() == Role.LEADING;
-        if (servedEpoch > 0 && (!leads || now.leaderEpoch() != servedEpoch)) {
+        boolean serves = leads || now.role() == Role.FOLLOWING;
+        if (servedEpoch > 0 && (!serves || now.leaderEpoch() != servedEpoch)) {
             RejectReason reason = now.role() == Role.STARTING ? RejectReason.NOT_LEADER_OR_FOLLOWER : replica.refusal();
             String message = leads ? "partition " + name() + ": a new leader epoch has started" : replica.sentence();
             List.copyOf(readers).forEach(reader -> reader.end(reason, message));
             readers.clear();
             forgetIfEmpty();
         }
-        servedEpoch = leads ? now.leaderEpoch() : 0;
+        servedEpoch = serves ? now.leaderEpoch() : 0;
     }
 
     // ---- where records begin and end
 
     OffsetAnswer firstOffset() {
-        OffsetAnswer.Refused refused = whyNotReadable(Append.ANY_EPOCH);
+        OffsetAnswer.Refused refused = whyNotReadable(Append.ANY_EPOCH, false);
         return refused != null ? refused : found(log.logStartOffset());
     }
 
@@ -117,12 +132,47 @@ final class Readers implements ReadSource {
     // ---- what a reader sees
 
     @Override
-    public OffsetAnswer.@Nullable Refused whyNotReadable(int leaderEpochOfReader) {
+    public boolean isLeader() {
+        return replica.leader() != null;
+    }
+
+    /** P55. An isolated node would not learn that it has left the ISR, and the aborted ranges are part of the producer state. */
+    private boolean isServingFollower() {
+        return replica.role() == Role.FOLLOWING
+                && isInSync
+                && !isIsolated
+                && replica.producers().isPresent();
+    }
+
+    @Override
+    public boolean canFollowerServe(int node, long offset) {
         Leader leader = replica.leader();
-        if (leader == null) {
+        return leader != null
+                && leader.isr().contains(node)
+                && leader.followers().stream()
+                        .anyMatch(follower -> follower.node() == node
+                                && follower.state() == FollowerView.State.STREAM
+                                && follower.match().writtenEndOffset() >= offset);
+    }
+
+    @Override
+    public void redirectedTo(int node) {
+        if (followersWithConsumers.isEmpty()) {
+            followersWithConsumers = new HashSet<>();
+        }
+        followersWithConsumers.add(node);
+    }
+
+    boolean wereRedirectedTo(int node) {
+        return followersWithConsumers.contains(node);
+    }
+
+    @Override
+    public OffsetAnswer.@Nullable Refused whyNotReadable(int leaderEpochOfReader, boolean allowsFollower) {
+        if (!isLeader() && !(allowsFollower && isServingFollower())) {
             return new OffsetAnswer.Refused(replica.refusal(), replica.sentence());
         }
-        int epoch = leader.leaderEpoch();
+        int epoch = replica.leaderEpoch();
         if (leaderEpochOfReader != Append.ANY_EPOCH && leaderEpochOfReader < epoch) {
             return notReadable(
                     RejectReason.FENCED_LEADER_EPOCH,
@@ -146,7 +196,7 @@ final class Readers implements ReadSource {
                     "this node has lost contact with the controller, so it serves only the records before offset "
                             + highWatermark() + " and cannot tell whether another leader has more");
         }
-        return whyNotReadable(Append.ANY_EPOCH);
+        return whyNotReadable(Append.ANY_EPOCH, false);
     }
 
     private OffsetAnswer.Refused notReadable(RejectReason reason, String why) {

@@ -123,6 +123,9 @@ final class ReplicaShell extends LoopMember {
         refuseStart(); // something newer came
         starting = done;
         replica.onMetadata(state, members, loop.nowNanos());
+        if (state.partitionEpoch() == replica.partitionEpoch()) { // P3
+            readers.inSync(state.isr().contains(nodeId));
+        }
         boolean registered = members.brokerEpoch(nodeId)
                 .equals(OptionalLong.of(runtime.node().brokerEpoch()));
         if (state.leader() != nodeId || !registered) { // of an old image comes nothing before there is a newer one
@@ -171,6 +174,7 @@ final class ReplicaShell extends LoopMember {
     void isolated(boolean isolated) {
         loop.assertInLoop();
         replica.isolated(isolated);
+        readers.isolated(isolated);
         touched();
     }
 
@@ -371,6 +375,11 @@ final class ReplicaShell extends LoopMember {
         @Override
         public void metadataWanted(int leaderEpoch) {
             runtime.peers().metadataWanted(log.id(), leaderEpoch);
+        }
+
+        @Override
+        public boolean hasConsumers(int node) {
+            return readers.wereRedirectedTo(node);
         }
 
         @Override

@@ -5,6 +5,7 @@ import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.WriteAdmissions;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The entry point for records: listeners get their appenders, read sessions and queries here. <i>Thread-safe</i>; no method blocks. */
@@ -13,6 +14,7 @@ public final class DataPlane {
     final PeerCalls peers;
     final WriteAdmissions admissions;
     final AppendGate disk;
+    final Semaphore redirectEntries;
     final DataTimes times;
     final RefusedBatches refusals;
     final MemoryBudget produceBudget;
@@ -21,6 +23,7 @@ public final class DataPlane {
     private final ProducerIds producerIds;
     private final DataResources resources;
     private final DataLimits limits;
+    private final RackTraffic rackTraffic = new RackTraffic();
     private final PartitionQueries queries;
     private final RecordAppends appends;
 
@@ -39,6 +42,7 @@ public final class DataPlane {
         this.producerIds = producerIds;
         this.resources = resources;
         this.limits = limits;
+        this.redirectEntries = new Semaphore(limits.readersMax());
         this.admissions = admissions;
         this.times = metrics.times();
         this.refusals = metrics.refusals();
@@ -69,6 +73,10 @@ public final class DataPlane {
 
     public PartitionLookup lookup() {
         return lookup;
+    }
+
+    public RackTraffic rackTraffic() {
+        return rackTraffic;
     }
 
     public PartitionQueries queries() {

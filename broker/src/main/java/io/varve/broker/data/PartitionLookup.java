@@ -37,11 +37,17 @@ public final class PartitionLookup {
             ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE,
             ErrorReason.ERROR_REASON_FENCED_LEADER_EPOCH);
 
-    private final int self;
+    final int self;
+    final ReplicaSelector selector;
     private final Replicas replicas;
     private final Supplier<MetadataImage> image;
 
     public PartitionLookup(int self, Replicas replicas, Supplier<MetadataImage> image) {
+        this(self, replicas, image, ReplicaSelector.LEADER);
+    }
+
+    public PartitionLookup(int self, Replicas replicas, Supplier<MetadataImage> image, ReplicaSelector selector) {
+        this.selector = selector;
         this.self = self;
         this.replicas = replicas;
         this.image = image;
@@ -95,7 +101,8 @@ public final class PartitionLookup {
         throw elsewhere(topic, partition, known(topic, partition));
     }
 
-    private static PartitionImage known(TopicImage topic, int partition) {
+    /** @throws BrokerException if the partition does not exist */
+    static PartitionImage known(TopicImage topic, int partition) {
         return topic.partition(partition)
                 .orElseThrow(() -> new BrokerException(error(
                         ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,

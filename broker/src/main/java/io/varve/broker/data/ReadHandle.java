@@ -8,13 +8,18 @@ import io.varve.replication.PartitionReader;
 import io.varve.replication.ReadListener;
 import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
+import io.varve.replication.Role;
 import java.util.Objects;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** One partition that a {@link ReadSession} reads, in order and without an end. <i>Thread-safe</i>; no method blocks. */
 public final class ReadHandle implements AutoCloseable {
     /** In the metadata of LOG_TRUNCATED: the offset up to which the log may agree with what the client has read. */
     public static final String END_OFFSET = "endOffset";
+
+    /** In the metadata of an error: the node at which the consumer should continue (P56). */
+    public static final String PREFERRED_REPLICA = "preferredReadReplica";
 
     /**
      * Receives the deliveries of one partition in offset order. Its methods are called on the partition's loop, so an
@@ -34,6 +39,8 @@ public final class ReadHandle implements AutoCloseable {
     private final ReadSession session;
     private final Partition partition;
     private final Listener listener;
+    private final @Nullable ReadRoute route; // null unless a consumer reads
+    private volatile RackTraffic.@Nullable Path path; // volatile: set by the loop before the first delivery
     private volatile @Nullable PartitionReader reader; // volatile: set once, before any other method can run
 
     // Guarded by the session.
@@ -41,7 +48,8 @@ public final class ReadHandle implements AutoCloseable {
     boolean isDemanded = true;
     boolean isPaused;
 
-    ReadHandle(ReadSession session, Partition partition, Listener listener) {
+    ReadHandle(ReadSession session, Partition partition, @Nullable ReadRoute route, Listener listener) {
+        this.route = route;
         this.session = session;
         this.partition = partition;
         this.listener = listener;
@@ -76,6 +84,10 @@ public final class ReadHandle implements AutoCloseable {
      */
     public void sent(Delivery delivery) {
         session.sent(this, delivery);
+        RackTraffic.Path taken = path;
+        if (taken != null) {
+            session.plane.rackTraffic().add(taken, delivery.sizeBytes());
+        }
         reader().consumed(delivery.sizeBytes());
     }
 
@@ -115,7 +127,21 @@ public final class ReadHandle implements AutoCloseable {
             if (delivery.sizeBytes() > 0) {
                 session.plane.times.read(delivery.readNanos());
             }
+            if (route != null && path == null) { // A reader ends when the role changes.
+                path = route.path(partition.status().state() == Role.FOLLOWING);
+            }
             listener.onDelivery(delivery);
+        }
+
+        @Override
+        public int redirect(long offset, IntPredicate canServe) {
+            int follower = route != null && route.seeksFollower()
+                    ? route.selectFollower(offset, canServe, System.nanoTime())
+                    : 0;
+            if (follower != 0) {
+                end(ReadRoute.toFollower(partition.name(), follower));
+            }
+            return follower;
         }
 
         @Override
@@ -130,7 +156,7 @@ public final class ReadHandle implements AutoCloseable {
 
         private void end(Error error) {
             demand(false); // An ended reader must not keep its place in the session's turns.
-            listener.onEnd(session.plane.lookup.withLeader(error, partition));
+            listener.onEnd(session.plane.lookup.withLeader(route == null ? error : route.toLeader(error), partition));
         }
     }
 }

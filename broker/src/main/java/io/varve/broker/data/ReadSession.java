@@ -3,6 +3,7 @@ package io.varve.broker.data;
 
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.image.TopicImage;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -10,6 +11,7 @@ import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.ReadResponse;
 import io.varve.replication.Delivery;
 import io.varve.replication.ReadRequest;
+import io.varve.storage.LogId;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -50,6 +52,7 @@ public final class ReadSession implements AutoCloseable {
     private final MemoryBudget.Account account;
     private final TopicResolver topics;
     private final StallListener onStall;
+    private final Redirects redirects;
     private final Set<ReadHandle> handles = new HashSet<>();
     private final Set<ReadHandle> waiting = new LinkedHashSet<>(); // demanded, and paused or about to read
     private long unsentBytes; // read, and not yet handed to the transport
@@ -64,6 +67,7 @@ public final class ReadSession implements AutoCloseable {
         this.budget = plane.readBudget;
         this.topics = new TopicResolver(plane.lookup, Operation.OPERATION_READ, caller);
         this.onStall = onStall;
+        this.redirects = new Redirects(plane.redirectEntries);
         this.account = budget.open(topics::caller, this::resumeFirst);
     }
 
@@ -87,7 +91,24 @@ public final class ReadSession implements AutoCloseable {
      * @throws BrokerException if the topic is denied, the partition is not here, or the node has too many readers
      */
     public ReadHandle open(TopicAccess topic, int partition, ReadRequest request, ReadHandle.Listener listener) {
-        ReadHandle handle = new ReadHandle(this, plane.lookup.partition(topic.image(), partition), listener);
+        return start(new ReadHandle(this, plane.lookup.partition(topic.image(), partition), null, listener), request);
+    }
+
+    /** Starts to read for a consumer, which a follower in its rack may serve. An error may name a {@link ReadHandle#PREFERRED_REPLICA}. */
+    public ReadHandle open(
+            TopicAccess topic, int partition, ReadRequest request, ConsumerRack rack, ReadHandle.Listener listener) {
+        TopicImage image = topic.image();
+        LogId id = new LogId(image.id(), PartitionLookup.known(image, partition).partition());
+        ReadRoute route = new ReadRoute(plane.lookup, redirects, id, rack, request);
+        try {
+            return start(
+                    new ReadHandle(this, plane.lookup.partition(image, partition), route, listener), route.request());
+        } catch (BrokerException refusal) {
+            throw new BrokerException(route.toLeader(refusal.error()));
+        }
+    }
+
+    private ReadHandle start(ReadHandle handle, ReadRequest request) {
         synchronized (budget) {
             if (isClosed) {
                 throw new BrokerException(ErrorReason.ERROR_REASON_NETWORK_EXCEPTION, "the client has disconnected");
@@ -161,6 +182,7 @@ public final class ReadSession implements AutoCloseable {
             flushed(unflushedBytes);
             isClosed = true;
             account.close();
+            redirects.close();
         }
     }
 

@@ -7,6 +7,7 @@ import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
 import io.varve.client.Isolation;
+import io.varve.client.Node;
 import io.varve.client.VarveClient;
 import java.io.IOException;
 import java.time.Instant;
@@ -148,6 +149,13 @@ public final class ConsumeCommand implements Callable<Integer> {
     private Isolation isolation = Isolation.READ_UNCOMMITTED;
 
     @Option(
+            names = "--rack",
+            paramLabel = "RACK",
+            description = "Read from in-sync replicas in this rack, if the nodes have replica.selector: rack"
+                    + " (default: read from the leaders).")
+    private String rack = "";
+
+    @Option(
             names = {"-f", "--format"},
             paramLabel = "FORMAT",
             description = "Print each record in this format; the fields are listed below (default: '%%v\\n').")
@@ -205,7 +213,8 @@ public final class ConsumeCommand implements Callable<Integer> {
                     : "see varve consume --help";
             throw CommandFailure.usage(String.valueOf(e.getMessage()), hint);
         }
-        try (VarveClient client = connection.client(console)) {
+        try (VarveClient client = connection.client(console, rack)) {
+            noteUnknownRack(client);
             if (queue.isGiven()) {
                 QueueOptions.Request work = new QueueOptions.Request(
                         topics.stream().distinct().toList(), limit == null ? Long.MAX_VALUE : limit, follow);
@@ -265,6 +274,29 @@ public final class ConsumeCommand implements Callable<Integer> {
             throw CommandFailure.usage(
                     "--to, --tail and --partitions cannot be combined with --group, because the group assigns the partitions and offsets",
                     "omit those options, or omit --group");
+        }
+    }
+
+    /** A misspelled rack would silently cost the traffic that the option is meant to save. */
+    private void noteUnknownRack(VarveClient client) {
+        if (rack.isBlank()) {
+            return;
+        }
+        List<String> racks = connection
+                .ask(console, () -> client.admin().describeCluster().join())
+                .nodes()
+                .stream()
+                .map(Node::rack)
+                .filter(name -> !name.isEmpty())
+                .distinct()
+                .sorted()
+                .toList();
+        if (!racks.contains(rack.strip())) {
+            console.err()
+                    .println("note: no node is in rack '" + rack + "', so the records come from the leaders; "
+                            + (racks.isEmpty()
+                                    ? "set node.rack on the nodes"
+                                    : "the racks are " + String.join(", ", racks)));
         }
     }
 

@@ -92,6 +92,10 @@ final class QueueOptions {
                 throw CommandFailure.usage(
                         option + " cannot be combined with --queue, because the queue chooses the records",
                         "omit it; to move the queue, use varve queue reset " + name + " --to POSITION");
+            case "--rack" ->
+                throw CommandFailure.usage(
+                        "--rack cannot be combined with --queue, because only leaders deliver a queue's records",
+                        "omit --rack");
             case "--isolation-level" ->
                 throw CommandFailure.usage(
                         "--isolation cannot be combined with --queue, because all workers share the queue's isolation",

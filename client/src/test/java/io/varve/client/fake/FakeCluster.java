@@ -147,6 +147,12 @@ public final class FakeCluster implements AutoCloseable {
                 .build());
     }
 
+    /** Sets the in-sync follower of partition 0; 0 for none. */
+    public synchronized void follow(FakeTopic topic, int follower) {
+        topic.log(0).follower = follower;
+        changed();
+    }
+
     /** Looks after the groups. */
     public FakeCoordinator coordinator() {
         return coordinator;
@@ -183,7 +189,7 @@ public final class FakeCluster implements AutoCloseable {
                     .setLeader(log.leader)
                     .setLeaderEpoch(log.leaderEpoch)
                     .addReplicas(log.leader)
-                    .addIsr(log.leader));
+                    .addAllIsr(log.follower == 0 ? List.of(log.leader) : List.of(log.leader, log.follower)));
         }
         return b.build();
     }

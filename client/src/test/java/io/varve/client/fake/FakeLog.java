@@ -23,6 +23,7 @@ public final class FakeLog {
     private long endOffset;
     int leaderEpoch = 1;
     int leader = 1;
+    int follower; // to which the leader redirects every consumer that has a rack; 0 for none
 
     /** The base offset of the batch, or the error. */
     Object append(byte[] bytes) {

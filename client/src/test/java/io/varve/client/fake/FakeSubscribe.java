@@ -60,7 +60,17 @@ final class FakeSubscribe implements StreamObserver<SubscribeRequest> {
             return;
         }
         FakeLog log = topic.log(add.getPartition());
-        if (log.leader != node.id) {
+        if (log.follower != 0
+                && log.leader == node.id
+                && add.getFollowsRedirects()
+                && !add.getRack().isEmpty()) {
+            Error redirect = node.cluster.notLeader(topic, add.getPartition()).toBuilder()
+                    .putMetadata("preferredReadReplica", Integer.toString(log.follower))
+                    .build();
+            send(add.getSubscription(), log, redirect, new byte[0]);
+            return;
+        }
+        if (log.leader != node.id && log.follower != node.id) {
             send(add.getSubscription(), log, node.cluster.notLeader(topic, add.getPartition()), new byte[0]);
             return;
         }

@@ -12,6 +12,7 @@ import io.varve.broker.data.ProducerIds;
 import io.varve.node.config.MemoryConfig;
 import io.varve.node.metrics.BudgetMetrics;
 import io.varve.node.metrics.NodeMetrics;
+import io.varve.node.metrics.RackMetrics;
 import io.varve.node.metrics.RefusedBatchMetrics;
 import io.varve.node.peer.ForwardGrpcService;
 import io.varve.node.registration.ProducerIdBlocks;
@@ -46,6 +47,7 @@ final class DataPlanes {
         metrics.collect(new BudgetMetrics(plane.budgets()));
         base.peers().listener().add(ForwardGrpcService.of(plane));
         base.peers().listener().add(ForwardGrpcService.ofConditionalAppends(plane));
+        metrics.collect(new RackMetrics(plane.rackTraffic()));
         return plane;
     }
 }

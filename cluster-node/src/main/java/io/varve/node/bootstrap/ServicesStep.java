@@ -78,7 +78,8 @@ final class ServicesStep implements NodeStep {
         AccessStep access = base.access();
         TransactionsStep transactions = partitions.transactions();
         PeerCalls peers = transactions.peers();
-        PartitionLookup lookup = new PartitionLookup(self, transactions::replica, image);
+        PartitionLookup lookup = new PartitionLookup(
+                self, transactions::replica, image, base.config().identity().replicaSelector());
         InternalTopicCreator offsetsTopic = groups.offsetsTopic();
         LocalGroups localGroups = groups.local(transactions.transactions().admissions());
         DataPlane data = DataPlanes.create(base, lookup, transactions, disk, metrics);

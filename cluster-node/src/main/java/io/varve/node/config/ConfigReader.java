@@ -81,7 +81,10 @@ public final class ConfigReader {
 
     private NodeConfig take(SettingValues values) {
         var identity = new IdentityConfig(
-                values.take(SettingKeys.NODE_ID), values.take(SettingKeys.RACK), values.take(SettingKeys.LOG_LEVEL));
+                values.take(SettingKeys.NODE_ID),
+                values.take(SettingKeys.RACK),
+                values.take(SettingKeys.REPLICA_SELECTOR),
+                values.take(SettingKeys.LOG_LEVEL));
         var quorum = QuorumSettings.take(values, identity.id());
         var storage = storage(values);
         var security = security(values, storage);

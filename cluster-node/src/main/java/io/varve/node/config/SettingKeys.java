@@ -7,6 +7,7 @@ import static io.varve.node.config.SettingKey.choice;
 import static io.varve.node.config.SettingKey.millis;
 import static io.varve.node.config.SettingKey.whole;
 
+import io.varve.broker.data.ReplicaSelector;
 import io.varve.node.config.IdentityConfig.LogLevel;
 import io.varve.node.config.SecurityConfig.ConsoleClients;
 import io.varve.transport.PeerTls;
@@ -40,6 +41,13 @@ final class SettingKeys {
             "The rack or availability zone of this node. Topic creation and reassignment plans spread the"
                     + " replicas of a partition across racks. Set it on every node: if one node has no rack, all"
                     + " nodes count as one rack.");
+    static final SettingKey<ReplicaSelector> REPLICA_SELECTOR = choice(
+            "replica.selector",
+            ReplicaSelector.LEADER,
+            ReplicaSelector.class,
+            "Where consumers read the partitions that this node leads. With RACK, a consumer that names its rack"
+                    + " is sent to an in-sync replica with the same node.rack, if there is one. It corresponds to"
+                    + " Kafka's replica.selector.class.");
     static final SettingKey<String> CLUSTER_ID = new SettingKey<>(
                     "cluster.id",
                     String::strip,
@@ -400,6 +408,7 @@ final class SettingKeys {
     static final List<SettingKey<?>> ALL = List.of(
             NODE_ID,
             RACK,
+            REPLICA_SELECTOR,
             CLUSTER_ID,
             LOG_LEVEL,
             RAFT_DIRECTORY,

@@ -63,6 +63,7 @@ public final class SettingsHelp {
                     List.of(
                             of(SettingKeys.NODE_ID),
                             of(SettingKeys.RACK),
+                            of(SettingKeys.REPLICA_SELECTOR),
                             of(SettingKeys.CLUSTER_ID),
                             of(SettingKeys.LOG_LEVEL))),
             new Section(

@@ -4,6 +4,7 @@ package io.varve.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.varve.broker.data.ReplicaSelector;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +37,8 @@ class ConfigReaderTest {
         NodeConfig config = read("\uFEFFnode:\r\n  id: 7\r\n  rack: \"r 1\"\r\nstorage.directories:\r\n  - /d\r\n"
                 + "tail:\r\n  cache.bytes: 8MiB\r\nlog.level: debug\r\n");
 
-        assertThat(config.identity()).isEqualTo(new IdentityConfig(7, "r 1", IdentityConfig.LogLevel.DEBUG));
+        assertThat(config.identity())
+                .isEqualTo(new IdentityConfig(7, "r 1", ReplicaSelector.LEADER, IdentityConfig.LogLevel.DEBUG));
         assertThat(config.memory().tailCacheBytes()).isEqualTo(8 << 20);
     }
 

@@ -34,6 +34,9 @@ public record FeatureRange(int min, int max) {
     /** From here on the metadata marks slow nodes, and nodes use the peer messages that came with that release. */
     public static final int SLOW_NODES = 8;
 
+    /** A node whose software supports this level serves consumers as a follower, whatever the cluster's level is. */
+    public static final int FOLLOWER_READS = 8;
+
     /** What this software understands. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, SLOW_NODES);
 

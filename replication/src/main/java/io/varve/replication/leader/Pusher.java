@@ -22,7 +22,7 @@ final class Pusher {
     private static final int CHUNKS_MAX = 256; // of one append
     private static final int THROTTLED_APPENDS_PER_SECOND = 4;
 
-    /** While records come, the next append says it; nobody waits for a follower to know. */
+    /** While records come, the next append says it; only a follower's consumers wait for it. */
     private static final long COMMIT_PATIENCE_NANOS = 50_000_000;
 
     /** A follower retries a checkpoint that its disk refused only when it gets an event. */
@@ -255,7 +255,8 @@ final class Pusher {
             owesCommit = true;
             owedSinceNanos = nowNanos;
         }
-        if (startMoved || nowNanos - owedSinceNanos >= COMMIT_PATIENCE_NANOS) {
+        boolean isAwaited = epoch.port.hasConsumers(follower.node); // P56
+        if (startMoved || isAwaited || nowNanos - owedSinceNanos >= COMMIT_PATIENCE_NANOS) {
             owesCommit = false;
             toldHighWatermark = Math.max(effective, toldHighWatermark);
             toldLogStart = logStart;

@@ -71,6 +71,11 @@ public interface ReplicaPort {
         task.run();
     }
 
+    /** Returns whether consumers were sent to this follower, which then needs every new high watermark at once (P56). */
+    default boolean hasConsumers(int node) {
+        return false;
+    }
+
     /** Reports that the role or the epoch in {@code Replica.status()} has changed. */
     void roleChanged(ReplicaStatus now);
 }

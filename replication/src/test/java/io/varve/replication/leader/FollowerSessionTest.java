@@ -56,6 +56,14 @@ class FollowerSessionTest {
     }
 
     @Test
+    void shouldSendTheHighWatermarkAtOnceOnlyToAFollowerWithConsumers() { // P56
+        stage.followerWithConsumers = 3;
+        stage.lead(List.of(1, 2, 3)).links(2, 3).streams(2, 0).streams(3, 0);
+        stage.append(5).ack(2, 5).ack(3, 5).written(5);
+        assertThat(stage.said).filteredOn(line -> line.contains("Commit")).containsExactly("3 CONTROL Commit 2 hw 5");
+    }
+
+    @Test
     void shouldCutAFollowerWhereItsLogLeavesTheLeaders() {
         stage.log.preload(1, 4, 4);
         stage.log.preload(2, 2);

@@ -91,6 +91,7 @@ final class LeaderStage extends SolePort implements AutoCloseable {
 
     long now = 7 * SECOND;
     int partitionEpoch;
+    int followerWithConsumers;
     private long sessions;
     private int appends;
 
@@ -182,6 +183,11 @@ final class LeaderStage extends SolePort implements AutoCloseable {
     /** Answers the Open of a follower whose log has the epochs of the chain and ends there. */
     LeaderStage state(int node, long logEndOffset, long highWatermark, EpochEntry... chain) {
         return state(node, 0, logEndOffset, highWatermark, chain);
+    }
+
+    @Override
+    public boolean hasConsumers(int node) {
+        return node == followerWithConsumers;
     }
 
     private LeaderStage state(

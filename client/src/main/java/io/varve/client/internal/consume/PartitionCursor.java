@@ -53,6 +53,9 @@ final class PartitionCursor {
     /** Whether the failure stays until a seek. */
     boolean stuck;
 
+    /** The follower that the leader has chosen for this consumer; 0 to read from the leader (P56). A seek keeps it. */
+    int follower;
+
     // Invariant: stream != null iff subscription > 0
     @Nullable
     SubscribeCall stream;

@@ -28,11 +28,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps every cursor resolved and subscribed at its leader. Questions are asked without waiting; answers and batches
+ * Keeps every cursor resolved and subscribed at its leader, or at the follower that the leader names.
+ * Questions are asked without waiting; answers and batches
  * come through the inbox. <i>Confined to the consumer's thread</i>, but for what posts.
  */
 final class Subscriptions implements SubscribeCall.Events, Cluster.News {
@@ -125,9 +127,12 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
             if (leader == 0) {
                 continue;
             }
+            if (cursor.follower != 0 && (cursor.follower == leader || !isInSync(cursor, cursor.follower))) {
+                cursor.follower = 0; // A frozen follower would not say that it has left the ISR.
+            }
             if (cursor.stream == null) {
                 cursor.retryNow();
-            } else if (cursor.stream.node != leader) {
+            } else if (cursor.stream.node != (cursor.follower == 0 ? leader : cursor.follower)) {
                 cursor.unsubscribe();
                 cursor.retryNow();
             }
@@ -137,9 +142,18 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
 
     /** Who leads, as far as is known; 0 for nobody. */
     private int leader(PartitionCursor cursor) {
-        TopicMetadata topic = context.cluster().known(cursor.partition.topic());
-        PartitionMetadata partition = topic == null ? null : TopicViews.partition(topic, cursor.partition.partition());
+        PartitionMetadata partition = known(cursor);
         return partition == null ? 0 : partition.getLeader();
+    }
+
+    private boolean isInSync(PartitionCursor cursor, int node) {
+        PartitionMetadata partition = known(cursor);
+        return partition != null && partition.getIsrList().contains(node);
+    }
+
+    private @Nullable PartitionMetadata known(PartitionCursor cursor) {
+        TopicMetadata topic = context.cluster().known(cursor.partition.topic());
+        return topic == null ? null : TopicViews.partition(topic, cursor.partition.partition());
     }
 
     /** When a cursor that waits for a pause to end may go on; {@code Long.MAX_VALUE} for none. */
@@ -219,6 +233,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
         for (PartitionCursor cursor : stream.cursors()) {
             cursor.lost();
             cursor.stale = true;
+            cursor.follower = 0;
             cursor.backOff(now);
             if (error.cause() instanceof LinkageError) { // of this program: the next stream would end in the same way
                 cursor.fail(error, false);
@@ -228,7 +243,10 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
 
     private void refused(PartitionCursor cursor, int node, ErrorDetails error, long now) {
         cursor.backOff(now);
-        if (error.reason().equals("OFFSET_OUT_OF_RANGE")) {
+        int preferred = preferredReplica(error);
+        if (cursor.follower != 0 || preferred != 0) {
+            reroute(cursor, preferred, error);
+        } else if (error.reason().equals("OFFSET_OUT_OF_RANGE")) {
             if (!cursor.hasFetched()) {
                 positions.findNearest(cursor, error);
             }
@@ -246,6 +264,22 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
             }
         } else {
             cursor.fail(error, false);
+        }
+    }
+
+    /** Follows a redirect, or returns to the leader after any refusal of a follower. The leader limits how often it redirects (P56). */
+    private void reroute(PartitionCursor cursor, int preferred, ErrorDetails error) {
+        log.debug("changing the replica to read from: {}", error.message());
+        context.cluster().learnFrom(error);
+        cursor.follower = cursor.follower != 0 || preferred == leader(cursor) ? 0 : preferred;
+        cursor.retryNow();
+    }
+
+    private static int preferredReplica(ErrorDetails error) {
+        try {
+            return Integer.parseInt(error.metadata().getOrDefault("preferredReadReplica", "0"));
+        } catch (NumberFormatException e) {
+            return 0;
         }
     }
 
@@ -307,15 +341,17 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
             } // else what was read ahead of the old topic comes first
             return;
         }
-        NodeAddress address = cluster.address(partition.getLeader());
+        int node = cursor.follower == 0 ? partition.getLeader() : cursor.follower;
+        NodeAddress address = cluster.address(node);
         if (address == null) {
+            cursor.follower = 0;
             cursor.stale = true;
             cursor.backOff(now);
             return;
         }
-        SubscribeCall stream = streams.get(partition.getLeader());
+        SubscribeCall stream = streams.get(node);
         if (stream == null) {
-            stream = new SubscribeCall(partition.getLeader(), address, this);
+            stream = new SubscribeCall(node, address, this);
             streams.put(stream.node, stream);
             stream.open(context.connections());
         }
@@ -340,6 +376,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
                                         ? Isolation.ISOLATION_READ_COMMITTED
                                         : Isolation.ISOLATION_READ_UNCOMMITTED)
                         .setRack(context.settings().rack())
+                        .setFollowsRedirects(true)
                         .setCreditBytes(credit)
                         .build());
     }

@@ -56,6 +56,9 @@ public sealed interface ClientAnswer {
     /** To {@link ClientRequest.Fetch}: the log begins later. */
     record TooEarly(long logStartOffset, int leaderEpoch) implements ClientAnswer {}
 
+    /** To {@link ClientRequest.Fetch}: continue at the nearest node (P56). */
+    record Redirected() implements ClientAnswer {}
+
     /** To {@link ClientRequest.Latest}. */
     record LatestOffset(long offset, int leaderEpoch) implements ClientAnswer {}
 

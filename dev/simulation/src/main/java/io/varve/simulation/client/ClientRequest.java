@@ -47,9 +47,16 @@ public sealed interface ClientRequest
      * @param leaderEpoch the highest that the client knows of, 0 for none: a leader of a lower one refuses (P32)
      * @param lastReadEpoch of the record before {@code offset}, 0 for none: a leader whose epoch chain says that this
      *     epoch ended below {@code offset} answers {@link ClientAnswer.Diverged} (P32)
+     * @param nearestNode the node in the client's rack, which may serve it as a follower (P55); 0 for none
      */
-    record Fetch(UUID topicId, int partition, int leaderEpoch, long offset, int lastReadEpoch, int maxBytes)
-            implements ClientRequest {}
+    record Fetch(
+            UUID topicId, int partition, int leaderEpoch, long offset, int lastReadEpoch, int maxBytes, int nearestNode)
+            implements ClientRequest {
+        /** Reads from the leader only. */
+        public Fetch(UUID topicId, int partition, int leaderEpoch, long offset, int lastReadEpoch, int maxBytes) {
+            this(topicId, partition, leaderEpoch, offset, lastReadEpoch, maxBytes, 0);
+        }
+    }
 
     /** What is the latest offset? */
     record Latest(UUID topicId, int partition, int leaderEpoch) implements ClientRequest {}

@@ -17,9 +17,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** Reads committed, and leaves out aborted batches by the algorithm of Kafka's consumer. <i>Confined to the client's machine.</i> */
 final class CommittedFetches {
+    private static final int ONE_IN_ANY_REPLICA = 3;
+
     private final RoutedCalls calls;
     private final TransactionEvents events;
 
@@ -30,15 +33,25 @@ final class CommittedFetches {
 
     /** Fetches once, and supplies the next position, which is unchanged after a failure. */
     void fetch(LogId id, long offset, int maxBytes, LongConsumer then) {
+        int replica = calls.host.chance(ONE_IN_ANY_REPLICA) == 0 ? calls.anyReplica(id) : 0;
+        if (replica != 0) { // P55 must hold without a redirect and without a leader epoch.
+            var fetch = new ClientRequest.Fetch(id.topicId(), id.partition(), 0, offset, 0, maxBytes, replica);
+            calls.callOnce(
+                    replica,
+                    new TransactionRequest.ReadCommitted(fetch),
+                    answer -> then.accept(next(id, offset, answer)));
+            return;
+        }
         IntFunction<ClientRequest> request = leaderEpoch -> new TransactionRequest.ReadCommitted(
                 new ClientRequest.Fetch(id.topicId(), id.partition(), leaderEpoch, offset, 0, maxBytes));
-        calls.call(id, request, attempts -> false, result -> {
-            if (result.answer() instanceof ClientAnswer.CommittedRecords records) {
-                then.accept(take(id, offset, records));
-            } else {
-                then.accept(result.answer() instanceof ClientAnswer.TooEarly early ? early.logStartOffset() : offset);
-            }
-        });
+        calls.call(id, request, attempts -> false, result -> then.accept(next(id, offset, result.answer())));
+    }
+
+    private long next(LogId id, long offset, @Nullable ClientAnswer answer) {
+        if (answer instanceof ClientAnswer.CommittedRecords records) {
+            return take(id, offset, records);
+        }
+        return answer instanceof ClientAnswer.TooEarly early ? early.logStartOffset() : offset;
     }
 
     private long take(LogId id, long offset, ClientAnswer.CommittedRecords records) {

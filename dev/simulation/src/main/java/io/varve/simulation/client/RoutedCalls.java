@@ -94,6 +94,18 @@ public final class RoutedCalls {
         new Call(() -> partition, request, retries, done).attempt();
     }
 
+    /** Returns a random replica of the partition, in sync or not; 0 if the client knows none. */
+    int anyReplica(LogId id) {
+        return image.partition(id.topicId(), id.partition())
+                .map(found -> found.replicas().get(host.chance(found.replicas().size())))
+                .orElse(0);
+    }
+
+    /** Calls a node, without retries. */
+    void callOnce(int node, ClientRequest request, NodeCalls.Done done) {
+        calls.call(node, request, TIMEOUT_NANOS, done);
+    }
+
     /** Calls the coordinator of a key. */
     void call(CoordinatorTopic topic, String key, ClientRequest request, Retries retries, Consumer<Result> done) {
         new Call(() -> find(topic.name(), topic.shardOf(key)), epoch -> request, retries, done).attempt();

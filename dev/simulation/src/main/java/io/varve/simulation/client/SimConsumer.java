@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A program that reads one partition, from some place on, over and over. It carries its position, the epoch of the last
  * record before it and the highest leader epoch that it heard of, and takes nothing from a leader of a lower one (P32).
- * Now and then it asks for the latest offset, and begins anew somewhere. <i>Confined to its machine.</i>
+ * Now and then it asks for the latest offset, and begins anew somewhere. Every second consumer shares a rack with a node, and
+ * reads there from the leader's redirect until the first failure (P55, P56). <i>Confined to its machine.</i>
  */
 public final class SimConsumer {
     private static final long CALL_TIMEOUT_NANOS = 1_000_000_000;
@@ -21,6 +22,7 @@ public final class SimConsumer {
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int ONE_IN_RESTART = 60;
     private static final int ONE_IN_LATEST = 4;
+    private static final int ONE_IN_REDIRECT = 3;
     private static final int[] READ_BYTES = {200, 1_000, 20_000};
 
     private final ClientHost host;
@@ -38,6 +40,7 @@ public final class SimConsumer {
     private long furthest;
     private boolean reading;
     private boolean newLeader;
+    private int follower; // 0 while it reads from the leader
 
     /** @param number names it in the checks */
     public SimConsumer(
@@ -153,13 +156,21 @@ public final class SimConsumer {
 
     private void fetch(UUID id) {
         long from = position;
+        boolean seeksFollower = follower == 0 && number % 2 == 0 && host.chance(ONE_IN_REDIRECT) == 0;
+        int nearest = seeksFollower ? nodes.get(host.chance(nodes.size())) : follower;
         ClientRequest request = new ClientRequest.Fetch(
-                id, partition, leaderEpoch, from, lastReadEpoch, READ_BYTES[host.chance(READ_BYTES.length)]);
-        calls.call(leader, request, CALL_TIMEOUT_NANOS, answer -> {
+                id, partition, leaderEpoch, from, lastReadEpoch, READ_BYTES[host.chance(READ_BYTES.length)], nearest);
+        calls.call(follower == 0 ? leader : follower, request, CALL_TIMEOUT_NANOS, answer -> {
+            if (answer instanceof ClientAnswer.Redirected) {
+                follower = nearest;
+                soon();
+                return;
+            }
             if (answer instanceof ClientAnswer.Records records && accepts(id, records.leaderEpoch())) {
                 take(id, from, records);
                 return;
             }
+            follower = 0;
             if (answer instanceof ClientAnswer.TooEarly early && accepts(id, early.leaderEpoch())) {
                 position = early.logStartOffset();
                 lastReadEpoch = 0;

@@ -33,6 +33,7 @@ import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -127,14 +128,15 @@ final class FrontDoor implements NodeFront {
         if (replica == null) {
             reply.answer(missing(id));
         } else {
-            new OneRead(replica.partition(), request.offset(), reply)
+            new OneRead(replica.partition(), request, reply)
                     .begin(new ReadRequest(
                             request.offset(),
                             request.lastReadEpoch(),
                             request.leaderEpoch(),
                             request.maxBytes(),
                             request.maxBytes(),
-                            isolation));
+                            isolation,
+                            request.nearestNode() == node.nodeId()));
         }
     }
 
@@ -142,13 +144,15 @@ final class FrontDoor implements NodeFront {
     private static final class OneRead implements ReadListener {
         private final Partition partition;
         private final long offset;
+        private final int nearestNode;
         private final Reply reply;
         private @Nullable PartitionReader reader;
         private boolean readsCommitted;
 
-        OneRead(Partition partition, long offset, Reply reply) {
+        OneRead(Partition partition, ClientRequest.Fetch fetch, Reply reply) {
             this.partition = partition;
-            this.offset = offset;
+            this.offset = fetch.offset();
+            this.nearestNode = fetch.nearestNode();
             this.reply = reply;
         }
 
@@ -183,6 +187,15 @@ final class FrontDoor implements NodeFront {
                                     delivery.highWatermark(),
                                     delivery.logStartOffset(),
                                     delivery.leaderEpoch()));
+        }
+
+        @Override
+        public int redirect(long from, IntPredicate canServe) {
+            if (!canServe.test(nearestNode)) {
+                return 0;
+            }
+            answer(new ClientAnswer.Redirected());
+            return nearestNode;
         }
 
         @Override

@@ -4,6 +4,7 @@ package io.varve.grpc.data;
 import io.grpc.ServerCall;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.varve.broker.data.ConsumerRack;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.data.ReadHandle;
@@ -309,7 +310,8 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
                     wanted.getCreditBytes(),
                     window,
                     PartitionQueries.isolation(wanted.getIsolation()));
-            this.handle = reads.open(reads.topic("", topicId), wanted.getPartition(), request, this);
+            ConsumerRack rack = new ConsumerRack(wanted.getRack(), wanted.getFollowsRedirects());
+            this.handle = reads.open(reads.topic("", topicId), wanted.getPartition(), request, rack, this);
         }
 
         @Override

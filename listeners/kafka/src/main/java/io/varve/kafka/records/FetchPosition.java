@@ -2,6 +2,7 @@
 package io.varve.kafka.records;
 
 import io.netty.buffer.ByteBuf;
+import io.varve.broker.data.ConsumerRack;
 import io.varve.broker.data.ReadHandle;
 import io.varve.broker.data.TopicAccess;
 import io.varve.kafka.wire.KafkaConnection;
@@ -39,6 +40,7 @@ final class FetchPosition implements ReadHandle.Listener {
     private boolean hasAnswered; // A reader always delivers something promptly.
     private boolean isRequested;
     private boolean isClosed;
+    private boolean isErrorSent;
     private @Nullable Error error;
     private long highWatermark = -1;
     private long lastStableOffset = -1;
@@ -54,6 +56,7 @@ final class FetchPosition implements ReadHandle.Listener {
             TopicAccess topic,
             FetchPartition wanted,
             ReadIsolation isolation,
+            String rack,
             int creditBytes,
             int windowBytes,
             Runnable onNews) {
@@ -69,7 +72,7 @@ final class FetchPosition implements ReadHandle.Listener {
                 creditBytes,
                 windowBytes,
                 isolation);
-        this.handle = connection.reads().open(topic, wanted.partition(), request, this);
+        this.handle = connection.reads().open(topic, wanted.partition(), request, new ConsumerRack(rack, true), this);
     }
 
     /** Whether the request can be served from here. What was read ahead at another isolation level cannot be used. */
@@ -77,7 +80,16 @@ final class FetchPosition implements ReadHandle.Listener {
         return wanted.fetchOffset() == nextOffset
                 && wantedIsolation == isolation
                 && wanted.currentLeaderEpoch() == leaderEpoch
-                && error == null;
+                && (error == null || isRedirectPending(error));
+    }
+
+    /** A redirect can arrive between two requests. A new reader would find any other error again, but not this one (P56). */
+    private boolean isRedirectPending(Error why) {
+        return !isErrorSent && why.containsMetadata(ReadHandle.PREFERRED_REPLICA);
+    }
+
+    void errorSent() {
+        isErrorSent = true;
     }
 
     @Override

@@ -53,7 +53,10 @@ final class FetchSession implements KafkaConnection.State {
 
     /** One partition of a request, with either its position or an error. */
     private record Item(
-            UUID topic, FetchPartition wanted, @Nullable FetchPosition position, Errors error) {}
+            UUID topic,
+            FetchPartition wanted,
+            @Nullable FetchPosition position,
+            @Nullable Error refusal) {}
 
     private final KafkaConnection connection;
     private final ReadSession reads;
@@ -124,15 +127,15 @@ final class FetchSession implements KafkaConnection.State {
             }
             int credit = Math.max(1, Math.min(Math.min(wanted.partitionMaxBytes(), request.maxBytes()), window));
             try {
-                position =
-                        new FetchPosition(connection, topic, wanted, isolation, credit, window, this::respondIfReady);
+                position = new FetchPosition(
+                        connection, topic, wanted, isolation, request.rackId(), credit, window, this::respondIfReady);
             } catch (BrokerException refusal) {
-                return new Item(topic.id(), wanted, null, Codes.read(refusal.error()));
+                return new Item(topic.id(), wanted, null, refusal.error());
             }
             positions.put(key, position);
         }
         position.requested(true, requestNanos);
-        return new Item(topic.id(), wanted, position, Errors.NONE);
+        return new Item(topic.id(), wanted, position, null);
     }
 
     private void scheduleSweep() {
@@ -227,21 +230,32 @@ final class FetchSession implements KafkaConnection.State {
                 .setAbortedTransactions(null)
                 .setHighWatermark(-1);
         if (item.position == null) {
-            return data.setErrorCode(item.error.code());
+            return refuse(data, Objects.requireNonNull(item.refusal));
         }
         Error error = item.position.error();
-        if (error == null) {
+        if (error != null) {
+            item.position.errorSent();
+        }
+        if (error == null || error.containsMetadata(ReadHandle.PREFERRED_REPLICA)) {
             long lastStableOffset = item.position.lastStableOffset(); // The two are published separately.
-            return data.setHighWatermark(Math.max(lastStableOffset, item.position.highWatermark()))
+            data.setHighWatermark(Math.max(lastStableOffset, item.position.highWatermark()))
                     .setLastStableOffset(lastStableOffset)
                     .setLogStartOffset(item.position.logStartOffset());
+            return error == null ? data : refuse(data, error);
         }
         if (version >= FIRST_VERSION_WITH_DIVERGING_EPOCH && error.containsMetadata(ReadHandle.END_OFFSET)) {
             return data.setDivergingEpoch(new EpochEndOffset()
                     .setEpoch(item.wanted.lastFetchedEpoch())
                     .setEndOffset(Long.parseLong(error.getMetadataOrThrow(ReadHandle.END_OFFSET))));
         }
-        return data.setErrorCode(Codes.read(error).code());
+        return refuse(data, error);
+    }
+
+    /** In Kafka's protocol a redirect is not an error (KIP-392). The versions that lack its field cannot name a rack either. */
+    private static PartitionData refuse(PartitionData data, Error error) {
+        return error.containsMetadata(ReadHandle.PREFERRED_REPLICA)
+                ? data.setPreferredReadReplica(Integer.parseInt(error.getMetadataOrThrow(ReadHandle.PREFERRED_REPLICA)))
+                : data.setErrorCode(Codes.read(error).code());
     }
 
     @Override

@@ -7,13 +7,17 @@ import static io.varve.kafka.fixture.RecordRequests.fetched;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.broker.data.RackTraffic;
 import io.varve.broker.data.ReadSession;
+import io.varve.broker.data.ReplicaSelector;
 import io.varve.broker.fixture.SoleNode;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.security.Caller;
 import io.varve.kafka.fixture.TestConnection;
 import io.varve.kafka.fixture.TestDataListener;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.replication.protocol.PartitionState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -92,6 +96,49 @@ class FetchTest {
         node.fill(0, 2, 1_000);
 
         assertThat(offsets(ask(fetch(NAME, 0).setMaxBytes(1)))).containsExactly(0L);
+    }
+
+    @Test
+    void shouldServeItsOwnRackAsAFollowerAndNameTheLeaderForWhatItLacks() throws IOException { // P55
+        start();
+        node.fill(0, 2, 1_000);
+        node.image.rack(1, "a", FeatureRange.FOLLOWER_READS);
+        node.leader(2);
+        int epoch = TestDataPlane.EPOCH + 1;
+        List<Integer> both = List.of(1, 2);
+        node.partition(0)
+                .onMetadata(new PartitionState(2, epoch, epoch, both, both, List.of(), 1, 0), SoleNode.ONE)
+                .join();
+
+        assertThat(ask(fetch(NAME, 0).setRackId("b")).errorCode()).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
+        assertThat(offsets(ask(fetch(NAME, 0).setRackId("a")))).containsExactly(0L, 1L);
+        assertThat(node.plane.rackTraffic().bytes(RackTraffic.Path.FOLLOWER)).isEqualTo(2L * BATCH);
+        assertThat(ask(fetch(NAME, 9).setRackId("a")))
+                .returns(Errors.NONE.code(), PartitionData::errorCode)
+                .returns(2, PartitionData::preferredReadReplica);
+
+        node.missingLookups.set(1);
+        assertThat(ask(fetch(NAME, 0).setRackId("a")).preferredReadReplica())
+                .as("after a reassignment")
+                .isEqualTo(2);
+    }
+
+    @Test
+    void shouldRedirectAConsumerWhenAFollowerInItsRackJoinsBetweenTwoRequests() throws IOException { // P56
+        setup.selector = ReplicaSelector.RACK;
+        start();
+        node.image.rack(2, "b", FeatureRange.FOLLOWER_READS);
+        FetchRequestData request = fetch(NAME, 0).setRackId("b").setMaxWaitMs(0);
+        assertThat(ask(request).preferredReadReplica()).isEqualTo(-1);
+
+        node.connectFollower(0);
+
+        await().atMost(Duration.ofSeconds(50)).until(() -> {
+            PartitionData answer = ask(request);
+            node.partition(0).onMembers(SoleNode.ONE); // Any event lets the reader look for a follower.
+            return answer.preferredReadReplica() == 2 && answer.errorCode() == Errors.NONE.code();
+        });
+        assertThat(ask(fetch(NAME, 9).setRackId("b")).errorCode()).isEqualTo(Errors.OFFSET_OUT_OF_RANGE.code());
     }
 
     @Test
