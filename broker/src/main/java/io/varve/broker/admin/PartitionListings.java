@@ -60,6 +60,10 @@ public final class PartitionListings {
                 .addAllElr(partition.elr())
                 .setMinInsyncReplicas(partition.effectiveMinIsr())
                 .setStatus(status(partition))
+                .addAllAddingReplicas(
+                        partition.move().map(PartitionImage.Move::added).orElse(List.of()))
+                .addAllRemovingReplicas(
+                        partition.move().map(PartitionImage.Move::removed).orElse(List.of()))
                 .build();
     }
 

@@ -81,6 +81,7 @@ final class RecordRead implements ReadHandle.Listener {
         DataPlane plane = session.plane;
         String name = topic.image().name();
         RecordAppends.refuseWhileThrottled(caller, session.throttleMillis());
+        ReadFilter filter = new ReadFilter(request);
         boolean forward = !request.hasAllowForward() || request.getAllowForward();
         int leader = forward ? plane.lookup.remoteLeader(name, request.getPartition()) : Scatter.LOCAL;
         CompletableFuture<ReadResponse> read = leader == Scatter.LOCAL
@@ -98,22 +99,11 @@ final class RecordRead implements ReadHandle.Listener {
         return read.thenApplyAsync(
                 found -> {
                     session.sending(found.getSerializedSize());
-                    return withKey(found, request)
-                            .setThrottleMs(caller.consumed(found.getSerializedSize()))
+                    ReadResponse.Builder matches = filter.apply(found);
+                    return matches.setThrottleMs(caller.consumed(matches.getScannedBytes()))
                             .build();
                 },
                 plane.resources().calls());
-    }
-
-    private static ReadResponse.Builder withKey(ReadResponse read, ReadRequest request) {
-        if (!request.hasKey()) {
-            return read.toBuilder();
-        }
-        return read.toBuilder()
-                .clearRecords()
-                .addAllRecords(read.getRecordsList().stream()
-                        .filter(record -> record.hasKey() && record.getKey().equals(request.getKey()))
-                        .toList());
     }
 
     private CompletableFuture<ReadResponse> local(Caller caller, TopicAccess topic, ReadRequest request) {

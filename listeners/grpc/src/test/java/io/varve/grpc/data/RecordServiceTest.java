@@ -159,6 +159,31 @@ class RecordServiceTest {
     }
 
     @Test
+    void shouldCountWhatAFilterExcludesWhicheverNodeLeads() {
+        try (DataServer server = new DataServer(path)) {
+            RecordServiceBlockingStub stub = RecordServiceGrpc.newBlockingStub(server.channel);
+            for (String value : new String[] {"hay".repeat(1000), "Needle", "hay", "needle"}) {
+                stub.append(request(value).toBuilder().setPartition(0).build());
+            }
+            var read = ReadRequest.newBuilder().setTopic(TestDataPlane.NAME).setMaxRecords(1);
+            read.getFilterBuilder().setValueContains("needle");
+            for (int leader = 1; leader <= 2; leader++) {
+                server.node.leader(leader);
+
+                ReadResponse miss = stub.read(read.setOffset(0).build());
+
+                assertThat(miss.getRecordsList()).isEmpty();
+                assertThat(miss.getNextOffset()).isEqualTo(1);
+                assertThat(miss.getScannedRecords()).isEqualTo(1);
+                assertThat(miss.getScannedBytes()).isGreaterThan(3000);
+                assertThat(stub.read(read.setOffset(1).build()).getRecordsList())
+                        .extracting(StoredRecord::getOffset)
+                        .containsExactly(1L);
+            }
+        }
+    }
+
+    @Test
     void shouldWaitForTheFirstRecordAndNotBeyondItsTime() throws Exception {
         try (DataServer server = new DataServer(path)) {
             RecordServiceBlockingStub stub = RecordServiceGrpc.newBlockingStub(server.channel);
