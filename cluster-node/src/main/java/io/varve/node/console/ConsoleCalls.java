@@ -55,6 +55,7 @@ public final class ConsoleCalls implements AutoCloseable {
             "Explain",
             "ListTopics",
             "DescribeTopics",
+            "GetMetadata",
             "ListPartitions",
             "DescribePartition",
             "ListGroups",

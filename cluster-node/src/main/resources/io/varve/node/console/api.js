@@ -3,8 +3,9 @@
 import { toBase64 } from "./format.js";
 
 const TOKEN = "varve.token";
+const TIMEOUT_MILLIS = 12_000;
 
-async function post(method, request, authorization) {
+async function post(method, request, authorization, signal, timeoutMillis = TIMEOUT_MILLIS) {
   let response;
   let text;
   try {
@@ -12,7 +13,7 @@ async function post(method, request, authorization) {
       method: "POST",
       headers: { "Content-Type": "application/json", ...(authorization && { Authorization: authorization }) },
       body: JSON.stringify(request),
-      signal: AbortSignal.timeout(12_000),
+      signal: AbortSignal.any([AbortSignal.timeout(timeoutMillis), signal].filter(Boolean)),
     });
     text = await response.text();
   } catch {
@@ -25,8 +26,22 @@ async function post(method, request, authorization) {
   return answer;
 }
 
-export function call(method, request = {}) {
-  return post(method, request, isLoggedIn() && `Varve ${sessionStorage.getItem(TOKEN)}`);
+/** Aborting the optional `signal` fails the call. */
+export function call(method, request = {}, signal = null, timeoutMillis = TIMEOUT_MILLIS) {
+  return post(method, request, isLoggedIn() && `Varve ${sessionStorage.getItem(TOKEN)}`, signal, timeoutMillis);
+}
+
+/** Reads pages of `ListPartitions` until there are `limit` partitions. A topic that cannot be listed is an error. */
+export async function listPartitions(request, signal, limit = Infinity) {
+  let partitions = [];
+  let pageToken = "";
+  do {
+    const page = await call("ListPartitions", { ...request, pageToken }, signal);
+    if (page.errors.length > 0) throw Object.assign(new Error(), page.errors[0]);
+    partitions = partitions.concat(page.partitions);
+    pageToken = page.nextPageToken;
+  } while (pageToken && partitions.length < limit);
+  return { partitions, hasMore: pageToken !== "" };
 }
 
 /** For a part that a page can do without: its failure is the `error` of the answer. */

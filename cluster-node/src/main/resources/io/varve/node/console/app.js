@@ -8,7 +8,9 @@ import { mqttPage, retainedPage, sessionPage, sessionsPage } from "./mqtt.js";
 import { address, failure, field, form, quiet } from "./parts.js";
 import { h, render } from "./preact.js";
 import { queuePage, queuesPage } from "./queues.js";
+import { recordPage } from "./record.js";
 import { recordsPage } from "./records.js";
+import { replicationPage } from "./replication.js";
 import { partitionPage, topicPage, topicsPage } from "./topics.js";
 import { sample } from "./traffic.js";
 import { transactionPage, transactionsPage } from "./transactions.js";
@@ -17,6 +19,7 @@ const REFRESH_MILLIS = 2000;
 const TABS = {
   cluster: "Cluster",
   topics: "Topics",
+  replication: "Replication",
   groups: "Groups",
   queues: "Queues",
   transactions: "Transactions",
@@ -29,6 +32,8 @@ const PAGES = {
   topic: { tab: "topics", load: topicPage, title: ({ topic }) => `Topic ${topic}` },
   partition: { tab: "topics", load: partitionPage, title: ({ topic, partition }) => `Partition ${topic}:${partition}` },
   records: { tab: "topics", load: recordsPage, title: ({ topic }) => `Records of ${topic}` },
+  record: { tab: "topics", load: recordPage, title: ({ topic }) => `Record of ${topic}` },
+  replication: { tab: "replication", load: replicationPage, title: () => "Replication" },
   groups: { tab: "groups", load: groupsPage, title: () => "Groups" },
   group: { tab: "groups", load: groupPage, title: ({ group }) => `Group ${group}` },
   queues: { tab: "queues", load: queuesPage, title: () => "Queues" },
@@ -98,6 +103,7 @@ function header() {
     h("a", { href: address(name), "aria-current": visit.page?.tab === name ? "true" : null }, text);
   const pause = () => {
     isPaused = !isPaused;
+    dispatchEvent(new CustomEvent("pauseupdates", { detail: isPaused }));
     draw();
   };
   const leave = () => {

@@ -1,155 +1,203 @@
 // SPDX-License-Identifier: Apache-2.0
-// The page of a topic's records. What is searched for stands in the address, so that it can be passed on.
-import { bytes, count, decoded, time } from "./format.js";
-import { address, failure, field, form, link, quiet } from "./parts.js";
+// The page of a topic's records: a search or a live tail. The address holds the query, so that it can be shared.
+import { button, checkbox, menu, plural, withoutBlanks } from "./controls.js";
+import { DownloadAll, jsonLines, save } from "./download.js";
+import { bytes, count } from "./format.js";
+import { address, failure, field, form, link, quiet, state } from "./parts.js";
 import { Component, h } from "./preact.js";
-import { Search } from "./search.js";
+import { recordList } from "./record.js";
+import { PAGE_SIZES, Search } from "./search.js";
+import { Tail } from "./tail.js";
 
-const SHOWN_CHARACTERS = 400;
-const STARTS = { newest: "the newest record", oldest: "the oldest record", offset: "an offset", time: "a time" };
+const SHOWN_ERRORS = 5;
+const STARTS = { newest: "the newest", oldest: "the oldest", offset: "an offset", time: "a time" };
 
-function data(name, base64) {
-  const label = quiet(`${name} `);
-  if (!base64) return h("pre", null, label, quiet(base64 === "" ? "(empty)" : "(null)"));
-  const { text, size, isHex } = decoded(base64);
-  return [
-    h("pre", null, label, isHex && quiet("(hex) "), text.slice(0, SHOWN_CHARACTERS)),
-    text.length > SHOWN_CHARACTERS &&
-      h("details", null, h("summary", null, `Show all ${bytes(size)}`), h("pre", null, text)),
-  ];
+function alerts(errors) {
+  const distinct = new Map(errors.map((error) => [error.message, error]));
+  return h("div", { role: "alert" }, [...distinct.values()].slice(0, SHOWN_ERRORS).map(failure));
 }
 
-class Record extends Component {
-  /** It never changes, and may have a megabyte to decode. */
-  shouldComponentUpdate() {
-    return false;
+const scanned = (reader) => `Scanned ${plural(reader.scannedRecords, "record")} (${bytes(reader.scannedBytes)})`;
+
+const downloadShown = (topic, records) =>
+  records.length > 0 && button("Download shown", () => save(`${topic}.jsonl`, jsonLines(records)));
+
+class SearchResults extends Component {
+  state = { records: [], isBusy: true };
+
+  componentDidMount() {
+    this.next();
   }
 
-  render({ record }) {
-    return h(
-      "li",
-      { class: "card" },
+  componentWillUnmount() {
+    this.run.abort();
+  }
+
+  async next() {
+    this.run = new AbortController();
+    const { signal } = this.run;
+    this.setState({ isBusy: true, error: null });
+    try {
+      this.search ??= await Search.open(this.props.query, signal);
+      this.setState({ records: await this.search.page((records) => this.setState({ records }), signal) });
+    } catch (error) {
+      if (!signal.aborted) this.setState({ error });
+    }
+    this.setState({ isBusy: false });
+  }
+
+  render({ query }, { records, isBusy, error }) {
+    const { search } = this;
+    const errors = [error, search?.setback, ...(search?.errors ?? [])].filter(Boolean);
+    const hasMore = search?.hasMore ?? true;
+    const found = records.length > 0 ? plural(records.length, "record") : "No records";
+    const ending = errors.length > 0 ? "some partitions could not be read" : "no more results";
+    return [
+      alerts(errors),
+      !error &&
+        h(
+          "div",
+          { class: "row" },
+          hasMore && button(isBusy ? "Stop" : "Continue", () => (isBusy ? this.run.abort() : this.next())),
+          h(
+            "span",
+            { role: "status" },
+            isBusy ? "Searching…" : `${found}; ${hasMore ? "the search can continue" : ending}.`,
+          ),
+          search?.reader.isFiltered && quiet(`${scanned(search.reader)}; ${plural(search.left, "offset")} left.`),
+          h(
+            "span",
+            { class: "tools downloads" },
+            downloadShown(query.topic, records),
+            (hasMore || records.length > 0) && h(DownloadAll, { query }),
+          ),
+        ),
+      recordList(records),
+    ];
+  }
+}
+
+class LiveResults extends Component {
+  onPauseUpdates = (event) => (event.detail ? this.pause() : this.resume());
+
+  componentDidMount() {
+    addEventListener("pauseupdates", this.onPauseUpdates);
+    this.resume();
+  }
+
+  componentWillUnmount() {
+    removeEventListener("pauseupdates", this.onPauseUpdates);
+    this.run.abort();
+  }
+
+  async resume() {
+    this.run?.abort();
+    this.run = new AbortController();
+    this.setState({ isPaused: false, error: null });
+    try {
+      this.tail ??= new Tail(this.props.query);
+      await this.tail.follow(() => this.forceUpdate(), this.run.signal);
+    } catch (error) {
+      this.setState({ isPaused: true, error });
+    }
+  }
+
+  pause() {
+    this.run.abort();
+    this.setState({ isPaused: true });
+  }
+
+  status() {
+    if (this.state.isPaused) return state("warn", "Paused");
+    if (this.tail?.errors.length > 0) return state("warn", "Retrying");
+    return this.tail?.hasStarted ? state("good", "Live") : "Starting…";
+  }
+
+  render({ query }, { isPaused, error }) {
+    const { records = [], errors = [], received = 0, skipped, reader } = this.tail ?? {};
+    const pause = () => this.pause();
+    const remedy = reader?.isFiltered
+      ? "They were not searched; Search covers them."
+      : "Add a filter, or use Search to see them.";
+    return [
+      alerts(error ? [error] : errors),
       h(
         "div",
-        null,
-        h("p", null, `partition ${record.partition}, offset ${count(record.offset)}`),
-        quiet(time(record.timestampMs)),
+        { class: "row tail" },
+        button(isPaused ? "Resume" : "Pause", isPaused ? () => this.resume() : pause),
+        h("span", { role: "status" }, this.status()),
+        h("span", { class: "tools downloads" }, downloadShown(query.topic, records)),
       ),
       h(
-        "div",
-        null,
-        record.key !== undefined && data("key", record.key),
-        data("value", record.value),
-        record.headers.map((header) => data(`header ${header.key}`, header.value)),
+        "p",
+        { class: "tail-counts" },
+        received > 0 ? `Received ${plural(received, "record")}` : "No new records yet",
+        received > records.length ? `; showing the newest ${count(records.length)}. ` : ". ",
+        reader?.isFiltered && `${scanned(reader)}. `,
+        skipped > 0 && state("warn", `Skipped ${plural(skipped, "offset")} to keep up. ${remedy}`),
       ),
-    );
+      // A record that the user turns to must not move away.
+      recordList(records, { onFocusIn: pause, onMouseDown: pause }),
+    ];
   }
 }
 
 class Records extends Component {
-  state = { records: [], isBusy: true, from: this.props.query.from ?? "newest" };
+  state = { query: this.props.query, from: this.props.query.from, runs: 0 };
 
-  componentDidMount() {
-    this.begin(this.props.query);
+  start(typed) {
+    const query = { topic: this.props.query.topic, ...withoutBlanks(typed) };
+    history.replaceState(null, "", address("records", query));
+    this.setState({ query, runs: this.state.runs + 1 });
   }
 
-  componentWillUnmount() {
-    this.abandon();
-  }
-
-  abandon() {
-    this.stop();
-    this.opened = null;
-  }
-
-  stop() {
-    if (this.state.search) this.state.search.isStopped = true;
-  }
-
-  begin(query) {
-    this.abandon();
-    this.setState({ search: null });
-    this.opened = Search.open(query);
-    this.next();
-  }
-
-  async next() {
-    const { opened } = this;
-    const show = (change) => opened === this.opened && this.setState(change);
-    show({ records: [], isBusy: true, error: null });
-    try {
-      const search = await opened;
-      show({ search });
-      if (opened === this.opened) show({ records: await search.page((records) => show({ records })) });
-    } catch (error) {
-      show({ error });
-    }
-    show({ isBusy: false });
-  }
-
-  searchForm({ topic, partition, at, key }, from) {
-    const take = (typed) => {
-      history.replaceState(null, "", address("records", { topic, ...typed }));
-      this.begin({ topic, ...typed });
+  searchForm(initial, from) {
+    const text = (label, name, attributes) =>
+      field(label, { name, key: label, defaultValue: initial[name], ...attributes });
+    const follow = (event) => this.start({ ...Object.fromEntries(new FormData(event.target.form)), live: "on" });
+    // Enter in a field applies the filters to a running tail instead of ending it.
+    const onKeyDown = (event) => {
+      if (!this.state.query.live || event.key !== "Enter" || event.isComposing || !event.target.matches("input"))
+        return;
+      event.preventDefault();
+      follow(event);
     };
     return form(
-      { class: "row", role: "search" },
-      take,
-      field("Key", { name: "key", defaultValue: key, placeholder: "any" }),
-      field("Partition", {
-        name: "partition",
-        defaultValue: partition,
-        placeholder: "all",
-        size: 5,
-        inputmode: "numeric",
-      }),
-      h(
-        "label",
-        null,
-        "From",
-        h(
-          "select",
-          { name: "from", value: from, onChange: (event) => this.setState({ from: event.target.value }) },
-          Object.entries(STARTS).map(([value, text]) => h("option", { value }, text)),
-        ),
+      { class: "card record-search", role: "search", onKeyDown },
+      (typed) => this.start(typed),
+      text("Value contains", "valueContains"),
+      text("Key contains", "keyContains"),
+      text("Key equals", "key"),
+      text("Header contains", "headerContains", { placeholder: "name=value" }),
+      text("Partition", "partition", { placeholder: "all", inputmode: "numeric" }),
+      menu(
+        "Records per page",
+        "limit",
+        initial,
+        PAGE_SIZES.map((size) => [size, size]),
       ),
-      from === "offset" && field("Offset", { name: "at", defaultValue: at, inputmode: "numeric" }),
-      from === "time" &&
-        field("Time (UTC)", { name: "at", defaultValue: at, placeholder: "2026-01-31 12:00, or -15m", size: 25 }),
-      h("button", { type: "submit" }, "Search"),
+      menu("From", "from", initial, Object.entries(STARTS), (event) => this.setState({ from: event.target.value })),
+      from === "offset" && text("Offset", "at", { inputmode: "numeric" }),
+      from === "time" && text("Time (UTC)", "at", { placeholder: "2026-01-31 12:00, or -15m" }),
+      h(
+        "div",
+        { class: "row" },
+        h(
+          "span",
+          { class: "row" },
+          checkbox("Match case", "matchCase", initial),
+          checkbox("Read committed", "committed", initial),
+        ),
+        h("span", { class: "row" }, h("button", { type: "submit" }, "Search"), button("Live tail", follow)),
+      ),
     );
   }
 
-  render({ query }, { search, records, isBusy, error, from }) {
-    const errors = [error, search?.setback, ...(search?.errors ?? [])].filter(Boolean);
-    const found = `${records.length || "No"} ${records.length === 1 ? "record" : "records"}`;
-    const rest = search?.hasMore
-      ? "; the search can continue."
-      : errors.length
-        ? "; some partitions could not be read."
-        : "; no more results.";
+  render(props, { query, from, runs }) {
     return [
       h("p", null, link("Topic details", "topic", { topic: query.topic })),
-      this.searchForm(query, from),
-      h("div", { role: "alert" }, errors.slice(0, 5).map(failure)),
-      h(
-        "p",
-        { class: "row" },
-        h("span", { role: "status" }, isBusy ? "Searching…" : !error && found + rest),
-        search?.hasMore &&
-          !error &&
-          h(
-            "button",
-            { type: "button", onClick: () => (isBusy ? this.stop() : this.next()) },
-            isBusy ? "Stop" : "Continue",
-          ),
-        isBusy && search && quiet(`${count(search.left)} offsets left`),
-      ),
-      h(
-        "ol",
-        { class: "records" },
-        records.map((record) => h(Record, { key: `${record.partition}:${record.offset}`, record })),
-      ),
+      this.searchForm(props.query, from),
+      h(query.live ? LiveResults : SearchResults, { key: runs, query }),
     ];
   }
 }

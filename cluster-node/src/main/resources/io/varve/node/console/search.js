@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// Walks through the partitions of a topic, from a position on or from their ends back.
-import { call, only } from "./api.js";
-import { parseTime, parseWhole, sum, toBase64 } from "./format.js";
+// Pages through the partitions of a topic, forwards from a position or backwards from their ends.
+import { parseTime, parseWhole, sum } from "./format.js";
+import { fitting, isDenied, LIST_BYTES, READ_RECORDS, Reader } from "./reader.js";
 
-const PAGE = 50;
+export const PAGE_SIZES = [50, 200, 500];
 const FIRST_STEP = 20;
-const LONGEST_STEP = 5000;
+/** A page ends after this much, so that a forgotten search does not read a whole topic. */
+const SCAN_BYTES = 1 << 30;
 
 /** What is left of a partition: the offsets from `start` to before `end`, and what was read and not shown. */
 class Cursor {
   records = [];
   step = FIRST_STEP;
+  /** Whether the last step found nothing. */
+  hasMissed = false;
 
   constructor(partition, start, end) {
     Object.assign(this, { partition, start, end });
@@ -20,47 +23,40 @@ class Cursor {
     return Math.max(0, this.end - this.start);
   }
 
-  get isDry() {
+  get needsRead() {
     return this.left > 0 && this.records.length === 0;
   }
 }
 
 export class Search {
   cursors = [];
-  /** Of partitions that could not be read to their end. */
+  /** The errors of partitions that could not be read to their end. */
   errors = [];
-  /** What has ended the last page, and may pass. */
+  /** The transient error that ended the last page. */
   setback = null;
-  isStopped = false;
+  /** The records of the current page. */
+  found = [];
+  foundBytes = 0;
 
-  static async open({ topic, partition = "", from = "newest", at = "", key = "" }) {
-    const search = Object.assign(new Search(), {
-      topic,
-      isBackwards: from === "newest",
-      key: key ? toBase64(key) : undefined,
-    });
+  static async open(query, signal) {
+    const { from = "newest", at = "", limit } = query;
+    const reader = new Reader(query);
+    const pageSize = PAGE_SIZES.find((size) => size === Number(limit)) ?? PAGE_SIZES[0];
+    const search = Object.assign(new Search(), { reader, pageSize, isBackwards: from === "newest" });
     const least = from === "offset" ? parseWhole("offset", at) : 0;
     const position = from === "time" ? { timestampMs: Math.max(0, parseTime(at)) } : { beginning: true };
-    const partitions = /^\s*(all)?\s*$/i.test(partition)
-      ? only((await call("DescribeTopics", { names: [topic] })).topics).partitions.map((one) => one.partition)
-      : [parseWhole("partition", partition)];
-    while (partitions.length > 0) {
-      const queries = partitions.splice(0, PAGE).flatMap((partition) => [
-        { topic, partition, ...position },
-        { topic, partition, end: true },
-      ]);
-      const { results } = await call("ListOffsets", { queries, forward: true });
-      while (results.length > 0) {
-        const [first, last] = results.splice(0, 2);
-        const error = first.error ?? last.error;
-        if (error) search.errors.push(error);
-        else search.cursors.push(new Cursor(first.partition, Math.max(least, first.offset), Number(last.offset)));
-      }
+    const partitions = await reader.partitions(signal);
+    const starts = await reader.offsets(partitions, position, signal);
+    const ends = await reader.offsets(partitions, { end: true }, signal);
+    for (const [i, partition] of partitions.entries()) {
+      const error = starts[i].error ?? ends[i].error;
+      if (error) search.errors.push(error);
+      else search.cursors.push(new Cursor(partition, Math.max(least, starts[i].offset), ends[i].offset));
     }
     return search;
   }
 
-  /** Offsets that were not looked at yet. */
+  /** The number of offsets that have not been scanned yet. */
   get left() {
     return sum(this.cursors.map((cursor) => cursor.left));
   }
@@ -69,83 +65,90 @@ export class Search {
     return this.cursors.some((cursor) => cursor.left + cursor.records.length > 0);
   }
 
-  /** The next records, those of several partitions by their times; `progress` hears what there is so far. */
-  async page(progress) {
-    const found = [];
-    this.isStopped = false;
+  get isFull() {
+    return this.found.length >= this.pageSize || this.foundBytes >= LIST_BYTES;
+  }
+
+  /** Returns the next page, or more of a page that ended early. `progress` receives the records found so far. */
+  async page(progress, signal) {
+    if (this.isFull) Object.assign(this, { found: [], foundBytes: 0 });
     this.setback = null;
-    while (found.length < PAGE && this.hasMore && !this.isStopped) {
-      for (const cursor of this.cursors.filter((one) => one.isDry)) {
-        if (!this.isStopped) await this.fill(cursor);
-        progress(found);
+    const scanLimit = this.reader.scannedBytes + SCAN_BYTES;
+    const mayRead = () => !signal?.aborted && !this.setback && this.reader.scannedBytes < scanLimit;
+    while (!this.isFull && this.hasMore && mayRead()) {
+      for (const cursor of this.cursors.filter((one) => one.needsRead)) {
+        if (!mayRead()) break;
+        await this.fill(cursor, signal);
+        progress(this.found);
       }
-      // A key is mostly in one partition: what is found does not wait until all others were searched.
-      while (found.length < PAGE && (this.key || !this.cursors.some((one) => one.isDry))) {
-        const [next] = this.cursors
-          .filter((one) => one.records.length > 0)
-          .sort((a, b) => this.age(a.records[0]) - this.age(b.records[0]));
-        if (!next) break;
-        found.push({ partition: next.partition, ...next.records.shift() });
-      }
+      this.merge();
     }
-    return this.key ? found.sort((a, b) => this.age(a) - this.age(b)) : found;
+    return this.found;
   }
 
-  age(record) {
-    return (this.isBackwards ? -1 : 1) * record.timestampMs;
+  /** Merges by time. Matches do not wait for a partition that may have none at all. */
+  merge() {
+    const { isFiltered } = this.reader;
+    const order = (a, b) => (this.isBackwards ? -1 : 1) * (a.timestampMs - b.timestampMs);
+    while (!this.isFull && !this.cursors.some((one) => one.needsRead && !(isFiltered && one.hasMissed))) {
+      const ready = this.cursors.filter((one) => one.records.length > 0);
+      if (ready.length === 0) break;
+      const record = ready.reduce((a, b) => (order(a.records[0], b.records[0]) <= 0 ? a : b)).records.shift();
+      this.found.push(record);
+      this.foundBytes += record.size;
+    }
+    if (isFiltered) this.found.sort(order);
   }
 
-  async fill(cursor) {
+  async fill(cursor, signal) {
     try {
-      await (this.isBackwards ? this.stepBack(cursor) : this.stepOn(cursor));
-      // Other keys, and gaps that compaction has left, are crossed in longer steps.
-      cursor.step = cursor.records.length > 0 ? FIRST_STEP : Math.min(4 * cursor.step, LONGEST_STEP);
+      const hasOverflowed = await (this.isBackwards ? this.stepBack(cursor, signal) : this.stepOn(cursor, signal));
+      const kept = cursor.records.length;
+      cursor.hasMissed = kept === 0;
+      // Records that do not match, and gaps that compaction has left, are crossed in longer steps.
+      if (hasOverflowed) cursor.step = Math.max(kept, cursor.step >> 2);
+      else if (2 * kept <= this.pageSize) cursor.step = Math.min((kept ? 2 : 4) * cursor.step, READ_RECORDS);
     } catch (error) {
-      if (error.reason === "ERROR_REASON_OFFSET_OUT_OF_RANGE" && (await this.followRetention(cursor))) return;
-      if (error.status === 401 || error.status === 403) throw error;
+      if (signal?.aborted) return;
+      if (isDenied(error) || error.reason === "ERROR_REASON_INVALID_REQUEST") throw error;
       if (error.retriable === false) {
         this.errors.push(error);
         cursor.end = cursor.start;
       } else {
         this.setback = error;
-        this.isStopped = true;
       }
     }
   }
 
-  async stepOn(cursor) {
-    const { records, next } = await this.read(cursor, cursor.start);
-    Object.assign(cursor, { records, start: next });
+  /** The records that one partition may buffer. */
+  share(records) {
+    return fitting(records, this.pageSize, LIST_BYTES / this.cursors.length);
   }
 
-  /** Logs are read forwards only: all of a stretch, to keep its last records. */
-  async stepBack(cursor) {
+  /** Returns whether it found more than it could keep. */
+  async stepOn(cursor, signal) {
+    const end = cursor.step === READ_RECORDS ? cursor.end : Math.min(cursor.end, cursor.start + cursor.step);
+    const { records, next } = await this.reader.read(cursor.partition, cursor.start, end, signal);
+    cursor.records = this.share(records);
+    const firstDropped = records[cursor.records.length];
+    cursor.start = Number(firstDropped?.offset ?? next);
+    return Boolean(firstDropped);
+  }
+
+  /** As `stepOn`. A log can only be read forwards, so this reads a whole range and keeps its last records. */
+  async stepBack(cursor, signal) {
     const begin = Math.max(cursor.start, cursor.end - cursor.step);
     let kept = [];
+    let matches = 0;
     for (let offset = begin; offset < cursor.end; ) {
-      if (this.isStopped) return;
-      const { records, next } = await this.read(cursor, offset);
-      kept = [...kept, ...records].slice(-PAGE);
+      const { records, next, deleted } = await this.reader.read(cursor.partition, offset, cursor.end, signal);
+      if (deleted > 0) cursor.start = next;
+      matches += records.length;
+      kept = this.share([...records.reverse(), ...kept]);
       offset = next;
     }
-    cursor.end = kept.length < PAGE ? begin : Number(kept[0].offset);
-    cursor.records = kept.reverse();
-  }
-
-  async read({ partition, step, end }, offset) {
-    const { topic, key } = this;
-    const answer = await call("Read", { topic, partition, offset, key, maxRecords: Math.min(step, end - offset) });
-    if (answer.throttleMs > 0) await new Promise((go) => setTimeout(go, answer.throttleMs));
-    // A new leader may not know yet how much is committed.
-    if (answer.nextOffset <= offset)
-      throw new Error(`Partition ${partition} has no committed record at offset ${offset} yet. Try again.`);
-    return { records: answer.records.filter((record) => record.offset < end), next: Number(answer.nextOffset) };
-  }
-
-  async followRetention(cursor) {
-    const queries = [{ topic: this.topic, partition: cursor.partition, beginning: true }];
-    const before = cursor.start;
-    cursor.start = Math.max(before, only((await call("ListOffsets", { queries, forward: true })).results).offset);
-    return cursor.start > before;
+    cursor.records = kept;
+    cursor.end = matches > kept.length ? Number(kept.at(-1).offset) : begin;
+    return matches > kept.length;
   }
 }

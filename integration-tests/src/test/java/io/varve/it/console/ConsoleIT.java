@@ -55,7 +55,7 @@ class ConsoleIT {
                 browser.press("orders").sees("orders:5 ● ok", "retention.ms 86400000");
                 browser.press("Browse records").sees("50 records", "honey", "header source web");
                 browser.looksRight("records");
-                browser.press("Cluster").sees("KiB/s", "● healthy");
+                browser.click("Cluster").sees("KiB/s", "● healthy");
                 browser.until("/p99 [\\d.]+ m?s/.test(document.querySelectorAll('figure')[1].innerText)");
                 browser.looksRight("busy");
                 browser.tabTo("node 3");
@@ -72,6 +72,8 @@ class ConsoleIT {
                 browser.looksRight("topic");
                 browser.press("orders:0").sees("node 3 ✖ down", "node 1 ● in sync");
                 browser.looksRight("partition");
+                browser.click("Replication").sees("orders:0", "✖ down ▲ under-replicated");
+                browser.looksRight("replication-dead-node");
             }
             nodes.kill(1);
             browser.sees("This node is not responding", "Showing data from");
@@ -103,7 +105,7 @@ class ConsoleIT {
                     .isEqualTo(IntStream.range(0, 50).mapToObj(i -> 2999 - i).toList());
             assertThat(numbers(browser.press("Continue").sees("#2900", "50 records")))
                     .isEqualTo(IntStream.range(50, 100).mapToObj(i -> 2999 - i).toList());
-            assertThat(numbers(browser.tabTo("key").type("k42\n").sees("3 records; no more results")))
+            assertThat(numbers(browser.click("key").type("k42\n").sees("3 records; no more results")))
                     .containsExactly(2042, 1042, 42);
             assertThat(numbers(browser.open(records + "&partition=1&from=offset&at=998")
                             .sees("2 records; no more results")))

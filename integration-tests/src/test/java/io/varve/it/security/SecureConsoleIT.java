@@ -39,6 +39,9 @@ class SecureConsoleIT {
             browser.open(console + "/#records?topic=ann").sees("inside ann");
             assertThat(browser.open(console + "/#records?topic=prices").sees("✖", "may not read"))
                     .doesNotContain("inside");
+            browser.click("valueContains").type("inside").click("Live tail").sees("Paused", "may not read");
+            browser.open(console + "/#record?topic=prices&partition=0&offset=0").sees("Record of", "may not read");
+            assertThat(browser.click("Replication").sees("prices:0 ★ leader")).doesNotContain("salaries");
             assertThat(browser.script("return JSON.stringify([sessionStorage, localStorage, document.cookie])"))
                     .doesNotContain(SecureNode.CANARY, "Basic");
             await().untilAsserted(() -> assertThat(node.log()).containsPattern("\"refused\".*User:ann.*prices"));

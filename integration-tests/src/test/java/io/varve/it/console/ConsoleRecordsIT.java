@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.it.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.varve.client.Codec;
+import io.varve.client.Header;
+import io.varve.client.NewTopic;
+import io.varve.client.ProducerRecord;
+import io.varve.client.Serde;
+import io.varve.client.TopicPartition;
+import io.varve.it.process.OperatorCommand;
+import io.varve.testkit.VarveCluster;
+import io.varve.testkit.VarveServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The record browser and the replication map. The tests share one browser, which is slow to start. */
+@VarveCluster(brokers = 3)
+@Timeout(600)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ConsoleRecordsIT {
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
+    private static final String MARKUP = "<img src=x onerror=alert(1)><b>Grüße 日本</b>";
+    private static final String JSON = """
+            {"id":9007199254740993,"id":1.10,"2":1e999,"1":[],"q":"\\\\\\",]}","items":[{"<b>":"%s"},null]}""".formatted(MARKUP);
+
+    private final Browser browser = new Browser();
+
+    @AfterEach
+    void leavePage() {
+        browser.open("about:blank");
+    }
+
+    @AfterAll
+    void closeBrowser() {
+        browser.close();
+    }
+
+    @Test
+    void shouldFilterRecordsAndShowTheirJsonUnaltered(VarveServer nodes) throws IOException {
+        create(nodes, NewTopic.of("t", 3));
+        try (var producer = nodes.client()
+                .producer(Serde.string(), Serde.string())
+                .compression(Codec.GZIP)
+                .build()) {
+            producer.sendSync(ProducerRecord.of("t", MARKUP, JSON)
+                    .header("source", MARKUP)
+                    .partition(1));
+        }
+        produce(nodes, 0, 3000);
+
+        browser.open(nodes.http(1) + "#records?topic=t").sees("50 records");
+        browser.tabTo("valueContains").type("GRÜSSE\n").sees("1 record; no more results", "Scanned 3,001 records");
+        browser.press("Expand")
+                .sees(
+                        "\"id\": 9007199254740993, \"id\": 1.10, \"2\": 1e999, \"1\": [], \"q\": \"\\\\\\\",]}\",",
+                        "\"<b>\": \"" + MARKUP);
+        assertThat(browser.script("return document.querySelectorAll('main img, main b').length"))
+                .isEqualTo("0");
+        browser.press("Hex").sees("000000 3c 69 6d 67");
+        browser.looksRight("record-expanded");
+        browser.press("\"items\": [").sees("\"items\": [ 2 items ]");
+        browser.click("\"items\": [ 2 items ]").sees("\"<b>\":");
+        browser.click("matchCase").click("Search").sees("No records; no more results");
+
+        browser.open(nodes.http(1) + "#records?topic=t&keyContains=IMG&headerContains=source=<")
+                .sees("1 record;");
+        browser.click("partition 1, offset 0").sees("Record of t", "\"id\": 9007199254740993");
+        browser.click("Hex").sees("000000 3c 69 6d 67");
+        browser.open(nodes.http(1) + "#record?topic=t&partition=1&offset=1").sees("no record at offset 1");
+
+        // A read that the node does not answer stands in for a long search.
+        browser.script("""
+                const real = fetch;
+                window.fetch = (url, request) => {
+                  if (!url.endsWith('/Read')) return real(url, request);
+                  window.fetch = real;
+                  window.held = request.signal;
+                  return new Promise((_, fail) => held.addEventListener('abort', fail));
+                };
+                location.hash = 'records?topic=t&valueContains=number+2999'""");
+        browser.until("'held' in window");
+        browser.click("Stop").sees("No records; the search can continue", "Scanned 0 records");
+        assertThat(browser.script("return held.reason.name")).isEqualTo("AbortError");
+        browser.press("Continue").sees("1 record; no more results");
+    }
+
+    @Test
+    void shouldTailPauseAndCountWhatItSkips(VarveServer nodes) throws IOException {
+        create(nodes, NewTopic.of("t", 2));
+        browser.open(nodes.http(1) + "#records?topic=t").press("Live tail").sees("● Live", "No new records yet");
+        produce(nodes, 0, 3);
+        browser.sees("Received 3 records", "number 2");
+
+        browser.press("Pause").sees("Paused");
+        produce(nodes, 1, 1000);
+        browser.sees("Received 3 records");
+        browser.click("Resume").sees("Received 103 records", "number 999", "Skipped 900 offsets");
+        browser.click("Expand").sees("Paused", "Collapse");
+        browser.looksRight("tail");
+
+        browser.click("committed").click("valueContains").type("number 1999\n").sees("● Live", "No new records yet");
+        try (var producer = nodes.client()
+                        .producer(Serde.string(), Serde.string())
+                        .transactionalId("tail")
+                        .build();
+                var transaction = producer.begin()) {
+            transaction
+                    .send(ProducerRecord.<String, String>of("t", "aborted number 1999")
+                            .partition(0))
+                    .join();
+        }
+        produce(nodes, 0, 3000);
+        assertThat(browser.sees("Received 1 record", "value number 1999")).doesNotContain("Skipped", "aborted");
+        browser.click("committed").click("Search").sees("2 records; no more results", "aborted");
+    }
+
+    @Test
+    void shouldDownloadWhatTheCommandProducesAgainByteForByte(VarveServer nodes, @TempDir Path directory)
+            throws IOException {
+        for (String topic : List.of("t", "copy")) {
+            create(nodes, NewTopic.of(topic, 1).config("retention.ms", -1).config("max.message.bytes", 2 << 20));
+        }
+        byte[][] payloads = {
+            null, {}, {0}, {-1, 0, -2}, {-19, -96, -128}, "\ufeffa\r\n\u2028😀".getBytes(UTF_8), JSON.getBytes(UTF_8)
+        };
+        produce(nodes, 0, 600);
+        try (var producer = nodes.client().producer().compression(Codec.ZSTD).build()) {
+            for (int i = 0; i < payloads.length; i++) {
+                producer.sendSync(ProducerRecord.of("t", payloads[i], payloads[i])
+                        .header(new Header("ü", payloads[i]))
+                        .header("ü", "again")
+                        .timestamp(100 - i));
+            }
+            producer.sendSync(ProducerRecord.of("t", "ä".repeat(1 << 19).getBytes(UTF_8)));
+        }
+        browser.cdp("Browser.setDownloadBehavior", Map.of("behavior", "allow", "downloadPath", directory.toString()));
+        Path file = directory.resolve("t.jsonl");
+
+        browser.open(nodes.http(1) + "#records?topic=t").sees("50 records", "(null)", "(empty)", "(hex) ff 00 fe");
+        browser.press("Download all matches").sees("Saved 608 records");
+        List<String> all = lines(file, 608);
+        try (var command = OperatorCommand.start(
+                nodes.bootstrap(),
+                directory.resolve("log"),
+                List.of("produce", "copy", "-f", "jsonl", "--from-file", file.toString()))) {
+            await().atMost(TIMEOUT).until(() -> !command.isRunning());
+            assertThat(command.exitCode()).as(command.output()).isZero();
+        }
+
+        assertThat(stored("copy", 608)).isEqualTo(stored("t", 608));
+        Files.delete(file);
+        browser.click("Download shown");
+        assertThat(lines(file, 50)).isEqualTo(all.subList(558, 608));
+        browser.click("Expand").click("Last").sees("Characters 520,001 to 524,288 of 524,288");
+    }
+
+    @Test
+    void shouldMapAReassignmentAndFindOneLaggingReplicaAmongTenThousandPartitions(VarveServer nodes)
+            throws IOException {
+        create(nodes, NewTopic.assigned("t", List.of(List.of(1, 2))));
+        try (var producer = nodes.client().producer().build()) {
+            IntStream.range(0, 20).forEach(i -> producer.sendSync(ProducerRecord.of("t", new byte[500_000])));
+        }
+        browser.open(nodes.http(1) + "#topics").click("Replication").sees("t:0", "★ leader", "● in sync", "Moving 0");
+        var placement = nodes.client().admin().placement();
+        placement.move(Map.of(TopicPartition.of("t", 0), List.of(1, 3)), 1024).join();
+        browser.sees("Moving 1", "leaving", "→ moving joining", " behind");
+        placement.cancel(List.of(TopicPartition.of("t", 0))).join();
+
+        browser.script("""
+                const partitions = Array.from({ length: 10000 }, (_, i) => {
+                  const replicas = [i % 3 + 1, (i + 1) % 3 + 1, (i + 2) % 3 + 1];
+                  const isMoving = i >= 2000 && i < 2300;
+                  return { topic: `topic-${Math.floor(i / 1000)}`, partition: i % 1000, leader: replicas[0], replicas,
+                    isr: replicas.slice(0, i === 7705 || isMoving ? 2 : 3), status: i === 7705 ? 'under-replicated' : 'ok',
+                    addingReplicas: isMoving ? [replicas[2]] : [], removingReplicas: [] };
+                });
+                const real = fetch;
+                window.fetch = async (url, request) => url.endsWith('/ListPartitions')
+                  ? Response.json({ partitions, errors: [], nextPageToken: '' }) : real(url, request);
+                location.hash = 'replication?at=0'""");
+        browser.sees("Partitions 10,000", "▲ 1 lagging", "Moving 300");
+        browser.press("Next problem").sees("7,701 to 7,750", "topic-7:705 ▲ lagging ★ leader ● in sync");
+        assertThat(browser.focused()).isEqualTo("topic-7:705");
+        assertThat(Integer.parseInt(browser.script("return document.querySelectorAll('*').length")))
+                .isLessThan(2000);
+        browser.looksRight("replication");
+        browser.click("First").sees("1 to 50 of");
+        clickCentre("path.replica-lagging");
+        browser.sees("7,701 to 7,750");
+        browser.click("filter").type("TOPIC-2\t\tm").press("Filter").sees("Partitions 300");
+    }
+
+    private void clickCentre(String selector) {
+        String box =
+                "const it = document.querySelector(arguments[0]); it.scrollIntoView(); const box = it.getBoundingClientRect();";
+        double x = Double.parseDouble(browser.script(box + "return box.x + box.width / 2", selector));
+        double y = Double.parseDouble(browser.script(box + "return box.y + box.height / 2", selector));
+        for (String type : List.of("mousePressed", "mouseReleased")) {
+            browser.cdp(
+                    "Input.dispatchMouseEvent",
+                    Map.of("type", type, "x", x, "y", y, "button", "left", "clickCount", 1));
+        }
+    }
+
+    /** The first records of partition 0 as the API returns them, without the page's decoding. */
+    private String stored(String topic, int count) {
+        return browser.script("""
+                const [topic, count] = arguments;
+                return import('/console/api.js').then(async ({ call }) => {
+                  const all = [];
+                  while (all.length < count) all.push(...(await call('Read', { topic, offset: all.length })).records);
+                  return JSON.stringify(all, ['timestampMs', 'key', 'value', 'headers']);
+                })""", topic, count);
+    }
+
+    private static List<String> lines(Path file, int count) {
+        return await().atMost(TIMEOUT)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> Files.readAllLines(file), lines -> lines.size() == count);
+    }
+
+    private static void create(VarveServer nodes, NewTopic topic) {
+        nodes.client().admin().createTopic(topic).join();
+    }
+
+    private static void produce(VarveServer nodes, int partition, int count) {
+        try (var producer =
+                nodes.client().producer(Serde.string(), Serde.string()).build()) {
+            for (int i = 0; i < count; i++) {
+                var unused = producer.send(
+                        ProducerRecord.of("t", "k" + i, "number " + i).partition(partition));
+            }
+        }
+    }
+}
