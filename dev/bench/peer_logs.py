@@ -42,9 +42,6 @@ class Schedule:
         if "lz4" in steady and not self.asked.lines:
             self.results.note("`lz4` was left out, because it needs log lines; name them with `--lines`.")
             steady.remove("lz4")
-        for cluster in {client.cluster for client in self.clients if client.name != "kafka"}:
-            if not any(word.startswith(("-XX:AOTCache=", "-XX:SharedArchiveFile=")) for word in cluster.commands[0][0]):
-                self.results.note("Varve's nodes ran without an AOT cache or a CDS archive.")
         try:
             if "restart" in names:
                 with self.results.guarded("restart", 60 + 120 * self.asked.runs):
@@ -115,6 +112,9 @@ class Schedule:
                 say("writing the backlogs")
                 for client in self.pair(ROWS["consume"]):
                     self.runner.write_backlog(client)
+            for cluster in {client.cluster for client in self.clients if client.name != "kafka"}:
+                if steps and not machine.maps_class_cache(cluster.processes[0].pid):
+                    self.results.note("Varve's nodes ran without their AOT cache or CDS archive.")
             for row, seconds in steps:
                 self.uncounted(row, seconds * (QUICK_WARM_UP_SHARE if self.asked.quick else 1))
         self.clean_up(names)

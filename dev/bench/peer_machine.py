@@ -45,6 +45,11 @@ def bytes_from_disk() -> int:
         return next(int(line.split()[1]) << 10 for line in lines if line.startswith("pgpgin"))
 
 
+def maps_class_cache(pid: int) -> bool:
+    """Whether a node uses its AOT cache or CDS archive. Java silently ignores one that does not match the jars."""
+    return re.search(r"/node[^/\n]*\.(aot|jsa)\b", Path(f"/proc/{pid}/maps").read_text()) is not None
+
+
 def threads(pids: Iterable[int]) -> dict[int, Cpu]:
     found = {}
     for pid in pids:
