@@ -6,6 +6,8 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.peer.NameLookups;
 import io.varve.proto.Release;
 import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -30,9 +32,27 @@ public final class NodeMain implements Runnable {
     /** Runs the command and exits the process with its exit code. */
     public static void main(String[] args) {
         NameLookups.forgetSoon();
-        int exitCode = commandLine().execute(args);
+        int exitCode =
+                isPlainRun(args) ? runNode(Path.of(args[2])) : commandLine().execute(args);
         // A running node returns here only when it has been stopped.
         System.exit(exitCode);
+    }
+
+    /** The usual command line needs no parser. A start-up cache cannot hold picocli's classes, whose format is too old. */
+    private static boolean isPlainRun(String[] args) {
+        return args.length == 3
+                && args[0].equals("run")
+                && args[1].equals("--config")
+                && args[2].startsWith("/")
+                && Files.isRegularFile(Path.of(args[2]));
+    }
+
+    private static int runNode(Path config) {
+        try {
+            return RunCommand.run(ConfigFileOption.load(config));
+        } catch (Exception e) {
+            return printFailure(e, new PrintWriter(System.err, true, StandardCharsets.UTF_8));
+        }
     }
 
     static CommandLine commandLine() {
