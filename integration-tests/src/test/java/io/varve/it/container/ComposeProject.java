@@ -32,7 +32,7 @@ record ComposeProject(List<String> command, String name, Map<String, String> env
             Path.of(System.getProperty("varve.sources", "..")).toAbsolutePath();
 
     /** Longer than a node may take to stop, and than an image to build on a slow machine. */
-    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(3);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(10);
 
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
 

@@ -3,6 +3,7 @@ package io.varve.it.process;
 
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -33,6 +34,19 @@ public final class NodeProcess implements AutoCloseable {
 
     /** The checkout whose launcher runs nodes: its archive of their classes halves the work of each start. Empty outside of Maven's build. */
     private static final String SOURCES = System.getProperty("varve.sources", "");
+
+    // The launcher's first run creates the start-up caches, which must not count against a node's deadlines.
+    static {
+        if (!SOURCES.isEmpty()) {
+            try {
+                Commands.run(
+                        List.of(Path.of(SOURCES, "varve").toString(), "version"),
+                        Map.of("VARVE_BUILD", "never", "JAVA_HOME", System.getProperty("java.home")));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
 
     private static final String MAIN = "io.varve.node.NodeMain";
 
