@@ -6,7 +6,9 @@ import { fitting, isDenied, LIST_BYTES, Reader, sleep } from "./reader.js";
 const KEPT_RECORDS = 100;
 const ROUND_MILLIS = 500;
 const ROUND_PARTITIONS = 50;
-const ROUND_BUDGET = { records: KEPT_RECORDS, bytes: 4 << 20, scannedBytes: 128 << 20 };
+const ROUND_BUDGET = { records: KEPT_RECORDS, bytes: 4 << 20, scannedBytes: 128 << 20, millis: 2000 };
+/** Time counts only once a partition has scanned this much, so that a slow connection alone skips nothing. */
+const UNTIMED_BYTES = 512 << 10;
 const ROUNDS_PER_DISCOVERY = 10;
 
 export class Tail {
@@ -106,7 +108,8 @@ export class Tail {
     const { reader } = this;
     const begin = Math.max(start, end - (reader.isFiltered ? reach : Math.min(reach, share("records"))));
     const scannedBefore = reader.scannedBytes;
-    const used = { records: 0, bytes: 0, scannedBytes: 0 };
+    const began = performance.now();
+    const used = { records: 0, bytes: 0, scannedBytes: 0, millis: 0 };
     const load = () => Math.max(...Object.keys(used).map((name) => used[name] / share(name)));
     let skipped = begin - start;
     let kept = [];
@@ -116,6 +119,7 @@ export class Tail {
       used.records += records.length;
       used.bytes += sum(records.map((record) => record.size));
       used.scannedBytes = reader.scannedBytes - scannedBefore;
+      if (used.scannedBytes > UNTIMED_BYTES) used.millis = performance.now() - began;
       kept = [...records.reverse(), ...kept].slice(0, KEPT_RECORDS);
       skipped += deleted;
       offset = next;
