@@ -28,6 +28,8 @@ x-environment: &environment
   VARVE_DEFAULT_AUTO_CREATE_TOPICS_ENABLE: ${VARVE_AUTO_CREATE_TOPICS:-true}
   # Connections through a published port do not come from the container's loopback address.
   VARVE_DEFAULT_CONSOLE_CLIENTS: ${VARVE_CONSOLE_CLIENTS:-any}
+  # Set it to false for a read-only console.
+  VARVE_CONSOLE_ACTIONS: ${VARVE_CONSOLE_ACTIONS:-true}
   # Set it to none to start a node as a non-voter although the list of voters above names it.
   VARVE_INITIAL_VOTERS: ${VARVE_INITIAL_VOTERS:-}
   # The bootstrap addresses of the varve command inside a container (docker-compose exec varve-1 varve ...).
@@ -51,7 +53,7 @@ services:
       context: .
       args:
         BUILD_IMAGE: ${VARVE_BUILD_IMAGE:-}
-        BASE_IMAGE: ${VARVE_BASE_IMAGE:-eclipse-temurin:17-jre}
+        BASE_IMAGE: ${VARVE_BASE_IMAGE:-eclipse-temurin:25-jre}
     environment:
       <<: *environment
       VARVE_NODE_NODE_ID: 1

@@ -373,6 +373,7 @@ public final class Appender implements AutoCloseable {
     void appended(PendingAppend pending, long nanos) {
         account.release(pending.chargedBytes);
         plane.times.appended(nanos);
+        plane.topicBytes.produced(Objects.requireNonNull(pending.partition).id().topicId(), pending.chargedBytes);
         if (pending.expectedEndOffset != Append.ANY_OFFSET) {
             plane.times.conditionalAppend(null);
         }

@@ -19,6 +19,7 @@ public final class DataPlane {
     final RefusedBatches refusals;
     final MemoryBudget produceBudget;
     final MemoryBudget readBudget;
+    final TopicBytes topicBytes = new TopicBytes();
     final AtomicInteger readers = new AtomicInteger();
     private final ProducerIds producerIds;
     private final DataResources resources;
@@ -77,6 +78,10 @@ public final class DataPlane {
 
     public RackTraffic rackTraffic() {
         return rackTraffic;
+    }
+
+    public TopicBytes topicBytes() {
+        return topicBytes;
     }
 
     public PartitionQueries queries() {

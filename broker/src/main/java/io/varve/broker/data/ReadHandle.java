@@ -126,6 +126,7 @@ public final class ReadHandle implements AutoCloseable {
         public void onDelivery(Delivery delivery) {
             if (delivery.sizeBytes() > 0) {
                 session.plane.times.read(delivery.readNanos());
+                session.plane.topicBytes.consumed(partition.id().topicId(), delivery.sizeBytes());
             }
             if (route != null && path == null) { // A reader ends when the role changes.
                 path = route.path(partition.status().state() == Role.FOLLOWING);

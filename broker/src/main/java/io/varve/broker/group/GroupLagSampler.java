@@ -6,15 +6,25 @@ import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.security.Caller;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.GroupListing;
+import io.varve.proto.v1.GroupOffset;
 import io.varve.proto.v1.ListGroupsRequest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /** Samples the lag of this node's groups. A sample has whole groups, up to {@link #OFFSETS_MAX}. <i>Thread-safe.</i> */
 public final class GroupLagSampler extends Sampler<GroupDescription> {
     /** More offsets than a dashboard shows, and few enough for a monitoring system. */
     public static final int OFFSETS_MAX = 10_000;
+
+    private static final int HISTORY_GROUPS_MAX = 2_000;
+    private static final Duration HISTORY_TIMEOUT = Duration.ofSeconds(4);
 
     private final LocalGroups local;
     private final GroupLags lags;
@@ -32,6 +42,42 @@ public final class GroupLagSampler extends Sampler<GroupDescription> {
                         .sorted()
                         .toList()))
                 .thenCompose(described -> lags.fill(bounded(described), Caller.DEFAULT_TIMEOUT));
+    }
+
+    /** Measures the lag in records only, which reads no log. The executor keeps the work off the coordinator's loop. */
+    public CompletableFuture<TopicLags> byTopic(Executor calls) {
+        return local.list(ListGroupsRequest.getDefaultInstance())
+                .thenComposeAsync(
+                        list -> local.describe(list.getGroupsList().stream()
+                                        .map(GroupListing::getGroup)
+                                        .sorted()
+                                        .limit(HISTORY_GROUPS_MAX)
+                                        .toList())
+                                .thenComposeAsync(described -> byTopic(list.getGroupsCount(), described, calls), calls),
+                        calls)
+                .orTimeout(2 * HISTORY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private CompletableFuture<TopicLags> byTopic(int listed, List<GroupDescription> described, Executor calls) {
+        int offsets =
+                described.stream().mapToInt(GroupDescription::getOffsetsCount).sum();
+        return lags.fill(bounded(described), HISTORY_TIMEOUT, false)
+                .thenApplyAsync(
+                        groups -> {
+                            Map<String, Map<String, Long>> byGroup = new TreeMap<>();
+                            for (GroupDescription group : groups) {
+                                if (group.getOffsetsList().stream().noneMatch(GroupOffset::hasError)) {
+                                    byGroup.put(
+                                            group.getGroup(),
+                                            group.getOffsetsList().stream()
+                                                    .collect(Collectors.toMap(
+                                                            GroupOffset::getTopic, GroupOffset::getLag, Long::sum)));
+                                }
+                            }
+                            return new TopicLags(
+                                    byGroup, listed + offsets, listed > HISTORY_GROUPS_MAX || offsets > OFFSETS_MAX);
+                        },
+                        calls);
     }
 
     private static List<GroupDescription> bounded(List<GroupDescription> all) {

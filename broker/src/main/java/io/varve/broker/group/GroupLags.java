@@ -19,6 +19,11 @@ record GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
 
     /** Returns the same groups with the lag of each committed offset. */
     CompletableFuture<List<GroupDescription>> fill(List<GroupDescription> groups, Duration timeout) {
+        return fill(groups, timeout, true);
+    }
+
+    /** @param inTime whether to find the lag in time too, which reads a record of each partition that has a lag */
+    CompletableFuture<List<GroupDescription>> fill(List<GroupDescription> groups, Duration timeout, boolean inTime) {
         List<GroupOffset> all = groups.stream()
                 .flatMap(group -> group.getOffsetsList().stream())
                 .toList();
@@ -33,7 +38,7 @@ record GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
                     for (int i = 0; i < all.size(); i++) {
                         counted.add(counted(all.get(i), found.get(2 * i), found.get(2 * i + 1)));
                     }
-                    return timed(counted, found, timeout);
+                    return inTime ? timed(counted, found, timeout) : CompletableFuture.completedFuture(counted);
                 })
                 .thenApply(timed -> {
                     Iterator<GroupOffset> next = timed.iterator();

@@ -3,11 +3,14 @@ package io.varve.broker.security;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.protobuf.Message;
 import io.varve.metadata.access.AclEntry;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,6 +23,8 @@ public final class AuditLog {
 
     /** The name of the logger. */
     public static final String NAME = "varve.audit";
+
+    private static final int RESOURCES_MAX = 20;
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -39,6 +44,20 @@ public final class AuditLog {
     public void changed(Caller by, String what) {
         Map<String, Object> line = line("change", by);
         line.put("what", what);
+        write(line);
+    }
+
+    /** An action of the web console has ended. Of the request, only the names of its resources are logged. */
+    public void consoleAction(Caller by, Message request, String result) {
+        Set<String> resources = new LinkedHashSet<>();
+        new NamedResources(request.getDescriptorForType()).each(request, (resource, name) -> {
+            if (resources.size() < RESOURCES_MAX) {
+                resources.add(AclText.of(resource) + ":" + AclText.shortened(name));
+            }
+        });
+        Map<String, Object> line = line("console-action", by);
+        line.put("resources", resources);
+        line.put("result", result);
         write(line);
     }
 

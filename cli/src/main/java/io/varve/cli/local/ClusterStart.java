@@ -54,6 +54,8 @@ final class ClusterStart {
                 Files.writeString(
                         config,
                         NodeFile.text(node, local.data(node.id()), state.voters(), createsTopics(), listeners())
+                                + NodeFile.consoleSettings(
+                                        local.config(state.nodes().get(0).id()))
                                 + security.settings());
             }
             state = state.with(LocalNode.stopped(node.id(), node.portBase()));

@@ -16,6 +16,9 @@ final class NodeFile {
     private static final Pattern CREATES_TOPICS =
             Pattern.compile("(?im)^auto\\.create\\.topics\\.enable:\\s*[\"']?(true|on|yes)\\b");
 
+    private static final Pattern CONSOLE_ACTIONS =
+            Pattern.compile("(?im)^console\\.actions:\\s*[\"']?(true|on|yes)\\b");
+
     private NodeFile() {}
 
     /** @param voters of the cluster; a node that is alone need not be told */
@@ -59,6 +62,19 @@ final class NodeFile {
         return CREATES_TOPICS
                 .matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
                 .find();
+    }
+
+    /**
+     * Returns the console's settings for a new node. A new cluster has actions, and a node that joins follows the first node.
+     *
+     * @param first the file of the cluster's first node, which a new cluster does not have yet
+     */
+    static String consoleSettings(Path first) throws IOException {
+        boolean hasActions = !Files.exists(first)
+                || CONSOLE_ACTIONS
+                        .matcher(Files.readString(first, StandardCharsets.ISO_8859_1))
+                        .find();
+        return hasActions ? "console.actions: true\n" : "";
     }
 
     /** Returns the listeners whose protocols this file names outside comments. */

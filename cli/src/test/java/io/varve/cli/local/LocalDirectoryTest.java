@@ -136,6 +136,19 @@ class LocalDirectoryTest {
     }
 
     @Test
+    void shouldEnableConsoleActionsInANewClusterButNotForANodeThatJoinsAReadOnlyOne() throws IOException {
+        Path first = root.resolve("node.yaml");
+        String enabled = "console.actions: true\n";
+
+        assertThat(NodeFile.consoleSettings(first)).isEqualTo(enabled);
+        assertThat(NodeFile.consoleSettings(Files.writeString(first, enabled))).isEqualTo(enabled);
+        for (String existing : new String[] {"node.id: 1\n", "# " + enabled, "console.actions: false\n"}) {
+            assertThat(NodeFile.consoleSettings(Files.writeString(first, existing)))
+                    .isEmpty();
+        }
+    }
+
+    @Test
     void shouldReadFromANodesFileWhetherItCreatesTopics() throws IOException {
         LocalState one = LocalState.of("id", 1, 7171);
         Path file = root.resolve("node.yaml");

@@ -5,6 +5,7 @@ import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ListenerPolicy;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NetworkConfig;
+import io.varve.node.console.ConsoleActions;
 import io.varve.node.console.ConsoleCalls;
 import io.varve.node.console.ConsoleHandler;
 import io.varve.node.console.SameSite;
@@ -43,13 +44,17 @@ final class ConsoleStep implements NodeStep {
                 .orElseThrow()
                 .name();
         var policy = new ListenerPolicy(name, shown != null, network.consoleMustLogIn());
+        var actions = new ConsoleActions(
+                network.security().consoleActions(), access.control().audit());
         console = new ConsoleHandler(
                 new SameSite(shown == null ? null : shown::covers, network.isConsoleRemote()),
                 new ConsoleCalls(
                         name,
                         services.set(),
                         access.authentication(),
-                        access.interceptor(policy, services.set(), observer)));
+                        access.interceptor(policy, services.set(), observer),
+                        actions),
+                actions);
         http.serve(console);
     }
 

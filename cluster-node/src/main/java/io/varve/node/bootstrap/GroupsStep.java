@@ -80,12 +80,13 @@ final class GroupsStep implements NodeStep {
                 base.config().memory().maxBatchBytes());
     }
 
-    void startSampling(LocalGroups local, PartitionQueries offsets) {
+    GroupLagSampler startSampling(LocalGroups local, PartitionQueries offsets) {
         GroupLagSampler started = new GroupLagSampler(local, offsets);
         var unused = base.threads().timer().every("sampling consumer group lag", SAMPLE_INTERVAL, () -> {
             var sampling = started.sample();
         });
         sampler = started;
+        return started;
     }
 
     /** The latest sample. */

@@ -7,7 +7,10 @@ import io.varve.broker.admin.NodeProfile;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.group.GroupLagSampler;
 import io.varve.broker.group.LocalGroups;
+import io.varve.broker.history.HistoryQueries;
+import io.varve.broker.history.NodeHistory;
 import io.varve.broker.inspection.LocalNodeState;
 import io.varve.broker.mqtt.admin.MqttAdmin;
 import io.varve.broker.mqtt.device.Devices;
@@ -43,6 +46,7 @@ final class ServicesStep implements NodeStep {
     private @Nullable PublicServices set;
     private @Nullable Broker broker;
     private @Nullable Devices devices;
+    private Runnable stopHistory = () -> {};
 
     /** @param settings what the node was started with, for people */
     ServicesStep(
@@ -106,11 +110,23 @@ final class ServicesStep implements NodeStep {
         changes.listen(broker::imageChanged);
         partitions.queues().serve(broker);
         devices = partitions.mqtt().devices(context, data);
-        set = new PublicServices(broker, base.threads().network().workers(), calls);
-        groups.startSampling(localGroups, data.queries());
+        HistoryQueries history = startHistory(context, data, groups.startSampling(localGroups, data.queries()));
+        set = new PublicServices(broker, history, base.threads().network().workers(), calls);
         InspectionServices.of(local, access.control().denials(), calls)
                 .forEach(base.peers().listener()::add);
         base.peers().listener().add(InspectionServices.ofGroups(localGroups, access.authentication(), calls));
+    }
+
+    private HistoryQueries startHistory(AdminContext context, DataPlane data, GroupLagSampler lags) {
+        NodeHistory history = new NodeHistory(
+                System::currentTimeMillis,
+                metrics::traffic,
+                () -> data.topicBytes()
+                        .drain(id -> context.image().get().topic(id).isPresent()),
+                () -> lags.byTopic(context.calls()));
+        stopHistory = base.threads().timer().every("recording the traffic history", NodeHistory.TICK, history::tick);
+        base.peers().listener().add(InspectionServices.ofHistory(history, context.calls()));
+        return new HistoryQueries(history, context.image(), context.peers(), context.calls());
     }
 
     private NodeProfile profile() {
@@ -145,6 +161,7 @@ final class ServicesStep implements NodeStep {
 
     @Override
     public void stop() {
+        stopHistory.run();
         endStreams();
     }
 }

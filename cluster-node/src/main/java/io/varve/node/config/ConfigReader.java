@@ -141,7 +141,8 @@ public final class ConfigReader {
                 file(values, SettingKeys.ADMIN_FILE),
                 file(values, SettingKeys.HTTP_TOKEN_FILE),
                 values.take(SettingKeys.CONNECTIONS_PER_ADDRESS.orElse(isOn ? 1_000 : 0)),
-                values.take(SettingKeys.CONSOLE_CLIENTS.orElse(isOn ? ConsoleClients.ANY : ConsoleClients.LOOPBACK)));
+                values.take(SettingKeys.CONSOLE_CLIENTS.orElse(isOn ? ConsoleClients.ANY : ConsoleClients.LOOPBACK)),
+                values.take(SettingKeys.CONSOLE_ACTIONS));
     }
 
     private @Nullable Path file(SettingValues values, SettingKey<String> key) {

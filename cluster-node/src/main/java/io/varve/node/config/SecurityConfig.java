@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param tlsDirectory the node's certificate and key, and the cluster's authorities
  * @param peerTls whether nodes speak TLS with each other
  * @param connectionsPerAddress to the public listeners together; 0 for no limit
+ * @param consoleActions whether the console may change anything
  */
 public record SecurityConfig(
         boolean isOn,
@@ -20,7 +21,8 @@ public record SecurityConfig(
         @Nullable Path adminFile,
         @Nullable Path httpTokenFile,
         int connectionsPerAddress,
-        ConsoleClients consoleClients) {
+        ConsoleClients consoleClients,
+        boolean consoleActions) {
 
     /** From which addresses the console takes requests. */
     public enum ConsoleClients {

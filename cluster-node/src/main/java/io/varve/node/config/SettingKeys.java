@@ -112,6 +112,12 @@ final class SettingKeys {
                             + " because a port that Docker publishes does not arrive on loopback.")
             .withDefaultNote("LOOPBACK, or ANY with security: on");
 
+    static final SettingKey<Boolean> CONSOLE_ACTIONS = SettingKey.flag(
+            "console.actions",
+            false,
+            "Whether this node's console can manage topics, produce records, reset offsets, redrive dead letters"
+                    + " and abort transactions. Each action needs the user's own permission, and is audited.");
+
     static final SettingKey<String> TLS_DIRECTORY = new SettingKey<>(
                     "tls.directory",
                     String::strip,
@@ -417,6 +423,7 @@ final class SettingKeys {
             RAFT_BIND,
             HTTP_BIND,
             CONSOLE_CLIENTS,
+            CONSOLE_ACTIONS,
             SECURITY,
             TLS_DIRECTORY,
             PEER_TLS,

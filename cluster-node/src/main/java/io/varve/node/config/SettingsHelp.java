@@ -84,6 +84,7 @@ public final class SettingsHelp {
                             LISTENERS,
                             of(SettingKeys.HTTP_BIND),
                             of(SettingKeys.CONSOLE_CLIENTS),
+                            of(SettingKeys.CONSOLE_ACTIONS),
                             of(SettingKeys.CONNECTIONS_PER_ADDRESS))),
             new Section(
                     "Metadata quorum and cluster membership",

@@ -11,13 +11,16 @@ import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.varve.broker.security.Authentication;
+import io.varve.broker.security.Caller;
 import io.varve.broker.security.Origin;
 import io.varve.grpc.PublicServices;
+import io.varve.grpc.call.CallContext;
 import io.varve.grpc.call.CallInterceptor;
 import io.varve.grpc.call.Replies;
 import io.varve.metadata.runtime.SteadyTimer;
@@ -51,6 +54,11 @@ public final class ConsoleCalls implements AutoCloseable {
     private static final Set<String> OFFERED = Set.of(
             "WhoAmI",
             "DescribeCluster",
+            "DescribeNodeHistory",
+            "DescribeTopicHistory",
+            "DescribeGroupHistory",
+            "DescribeTopicConfigs",
+            "ListConfigKeys",
             "ListNodes",
             "Explain",
             "ListTopics",
@@ -75,7 +83,10 @@ public final class ConsoleCalls implements AutoCloseable {
     /** Methods end by it with what they have; who is still silent two seconds later is given up. */
     private static final long DEADLINE_SECONDS = 6;
 
-    private static final long PATIENCE_SECONDS = DEADLINE_SECONDS + 2;
+    /** Creating a topic waits for the leaders of all its partitions. */
+    private static final long ACTION_DEADLINE_SECONDS = 20;
+
+    private static final long GRACE_SECONDS = 2;
 
     /** As JSON, records take several times their bytes of heap. */
     private static final int READ_BYTES = 1 << 20;
@@ -87,17 +98,24 @@ public final class ConsoleCalls implements AutoCloseable {
     private final String listener;
     private final Authentication authentication;
     private final CallInterceptor interceptor;
+    private final ConsoleActions actions;
     private final Map<String, ServerMethodDefinition<?, ?>> methods;
 
     public ConsoleCalls(
-            String listener, PublicServices services, Authentication authentication, CallInterceptor interceptor) {
+            String listener,
+            PublicServices services,
+            Authentication authentication,
+            CallInterceptor interceptor,
+            ConsoleActions actions) {
         List<ServerServiceDefinition> all = services.definitions();
         this.listener = listener;
         this.authentication = authentication;
         this.interceptor = interceptor;
+        this.actions = actions;
         this.methods = all.stream()
                 .flatMap(service -> service.getMethods().stream())
-                .filter(method -> OFFERED.contains(name(method)))
+                .filter(method -> OFFERED.contains(name(method))
+                        || (actions.isEnabled() && ConsoleActions.METHODS.contains(name(method))))
                 .collect(Collectors.toUnmodifiableMap(ConsoleCalls::name, method -> method));
     }
 
@@ -113,7 +131,7 @@ public final class ConsoleCalls implements AutoCloseable {
         ServerMethodDefinition<?, ?> method = methods.get(name);
         if (method == null) {
             throw Status.UNIMPLEMENTED
-                    .withDescription("the console does not offer this method; it offers only read-only methods")
+                    .withDescription("the console does not offer this method; use the varve command or the gRPC API")
                     .asRuntimeException();
         }
         return run(method, json, from);
@@ -130,7 +148,7 @@ public final class ConsoleCalls implements AutoCloseable {
             throw invalid("a login requires a user name and password in an Authorization: Basic header");
         }
         return authentication
-                .issueToken(await(authentication.byHeader(shown, way)))
+                .issueToken(await(authentication.byHeader(shown, way), DEADLINE_SECONDS))
                 .build();
     }
 
@@ -142,15 +160,24 @@ public final class ConsoleCalls implements AutoCloseable {
             headers.put(CallInterceptor.AUTHORIZATION, authorization);
         }
         SingleCall<Q, A> call = new SingleCall<>(method.getMethodDescriptor(), from);
-        Context.CancellableContext context =
-                Context.ROOT.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS, deadlines);
+        boolean isAction = ConsoleActions.METHODS.contains(name(method));
+        long seconds = isAction ? ACTION_DEADLINE_SECONDS : DEADLINE_SECONDS;
+        ServerCallHandler<Q, A> authenticated = (admitted, metadata) -> {
+            if (isAction) {
+                Caller caller = CallContext.caller();
+                var unused = call.answer.whenComplete(
+                        (response, failure) -> actions.ended(caller, (Message) request, response, failure));
+            }
+            return method.getServerCallHandler().startCall(admitted, metadata);
+        };
+        Context.CancellableContext context = Context.ROOT.withDeadlineAfter(seconds, TimeUnit.SECONDS, deadlines);
         Context before = context.attach();
         try {
-            ServerCall.Listener<Q> handler = interceptor.interceptCall(call, headers, method.getServerCallHandler());
+            ServerCall.Listener<Q> handler = interceptor.interceptCall(call, headers, authenticated);
             try {
                 handler.onMessage(request);
                 handler.onHalfClose();
-                return (Message) await(call.answer);
+                return (Message) await(call.answer, seconds);
             } finally {
                 if (call.answer.cancel(false)) {
                     handler.onCancel();
@@ -178,15 +205,15 @@ public final class ConsoleCalls implements AutoCloseable {
         return method.parseRequest(request.build().toByteString().newInput());
     }
 
-    private static <T> T await(CompletableFuture<T> answer) {
+    private static <T> T await(CompletableFuture<T> answer, long deadlineSeconds) {
+        long seconds = deadlineSeconds + GRACE_SECONDS;
         try {
-            return answer.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            return answer.get(seconds, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             throw Replies.status(Objects.requireNonNullElse(e.getCause(), e));
         } catch (TimeoutException e) {
             throw ErrorReasons.toStatus(ErrorReasons.error(
-                    ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
-                    "the request timed out after " + PATIENCE_SECONDS + " s"));
+                    ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT, "the request timed out after " + seconds + " s"));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw Status.UNAVAILABLE

@@ -29,6 +29,9 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
     private static final int QUEUED_REQUESTS = 128;
     private static final int REQUEST_BYTES = 64 << 10;
 
+    /** An action has room for a record of 1 MiB in Base64. */
+    private static final int ACTION_BYTES = 2 << 20;
+
     /** Nothing but our own files runs, and the browser refuses whatever would turn a string into markup. */
     private static final String POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
@@ -36,11 +39,13 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
 
     private final SameSite site;
     private final ConsoleCalls calls;
+    private final ConsoleActions actions;
     private final ThreadPoolExecutor threads;
 
-    public ConsoleHandler(SameSite site, ConsoleCalls calls) {
+    public ConsoleHandler(SameSite site, ConsoleCalls calls, ConsoleActions actions) {
         this.site = site;
         this.calls = calls;
+        this.actions = actions;
         this.threads = BoundedPool.of("console", THREADS, QUEUED_REQUESTS);
     }
 
@@ -78,6 +83,8 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
             send(exchange, 405, TEXT, String.join(" or ", methods) + " only");
         } else if (path.startsWith(CALLS)) {
             call(exchange, path.substring(CALLS.length()));
+        } else if (path.equals("/console/settings.js")) {
+            send(exchange, 200, "text/javascript", "export const HAS_ACTIONS = " + actions.isEnabled() + ";");
         } else {
             Optional<ConsoleFiles.Content> file = ConsoleFiles.find(path);
             ConsoleFiles.Content content = file.orElse(new ConsoleFiles.Content(TEXT, "not found"));
@@ -86,13 +93,20 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
     }
 
     private void call(HttpExchange exchange, String method) throws IOException {
-        byte[] body = exchange.getRequestBody().readNBytes(REQUEST_BYTES + 1);
-        if (body.length > REQUEST_BYTES) {
+        boolean isAction = ConsoleActions.METHODS.contains(method);
+        String refusal = isAction ? actions.refusal(exchange.getRequestHeaders().getFirst("Content-Type")) : "";
+        if (!refusal.isEmpty()) {
+            send(exchange, 403, TEXT, refusal);
+            return;
+        }
+        int limit = isAction ? ACTION_BYTES : REQUEST_BYTES;
+        byte[] body = exchange.getRequestBody().readNBytes(limit + 1);
+        if (body.length > limit) {
             send(
                     exchange,
                     413,
                     TEXT,
-                    "the request is larger than the limit of " + REQUEST_BYTES + " bytes; send a smaller one");
+                    "the request is larger than the limit of " + limit + " bytes; send a smaller one");
             return;
         }
         try {
@@ -113,6 +127,7 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
             case UNAUTHENTICATED -> 401;
             case PERMISSION_DENIED -> 403;
             case NOT_FOUND, UNIMPLEMENTED -> 404;
+            case ALREADY_EXISTS, ABORTED -> 409;
             case RESOURCE_EXHAUSTED -> 429;
             case UNAVAILABLE, DEADLINE_EXCEEDED -> 503;
             default -> 500;

@@ -7,6 +7,7 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.stub.StreamObserver;
 import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.broker.group.LocalGroups;
+import io.varve.broker.history.NodeHistory;
 import io.varve.broker.inspection.LocalNodeState;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
@@ -27,6 +28,7 @@ import io.varve.proto.internal.v1.ReadCertificateResponse;
 import io.varve.proto.internal.v1.ReadRefusalsResponse;
 import io.varve.proto.internal.v1.ReadSettingsResponse;
 import io.varve.proto.internal.v1.RefusalServiceGrpc;
+import io.varve.proto.internal.v1.SampleServiceGrpc;
 import io.varve.proto.internal.v1.SettingsServiceGrpc;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -120,6 +122,13 @@ public final class InspectionServices {
             ServiceDescriptor service, MethodDescriptor<Q, A> method, Executor calls, Supplier<A> response) {
         return new ServiceBinder(service, calls)
                 .peer(method, request -> CompletableFuture.supplyAsync(response, calls));
+    }
+
+    public static BindableService ofHistory(NodeHistory history, Executor calls) {
+        return new ServiceBinder(SampleServiceGrpc.getServiceDescriptor(), calls)
+                .peer(
+                        SampleServiceGrpc.getReadSamplesMethod(),
+                        request -> CompletableFuture.supplyAsync(() -> history.read(request), calls));
     }
 
     public static BindableService ofGroups(LocalGroups groups, Authentication authentication, Executor calls) {

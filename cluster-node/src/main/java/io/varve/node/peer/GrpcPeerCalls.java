@@ -19,6 +19,7 @@ import io.varve.proto.internal.v1.QueueForwardServiceGrpc;
 import io.varve.proto.internal.v1.QueueStateServiceGrpc;
 import io.varve.proto.internal.v1.RefusalServiceGrpc;
 import io.varve.proto.internal.v1.ReplicaServiceGrpc;
+import io.varve.proto.internal.v1.SampleServiceGrpc;
 import io.varve.proto.internal.v1.SettingsServiceGrpc;
 import io.varve.proto.internal.v1.TransactionPeerServiceGrpc;
 import io.varve.proto.internal.v1.VoteServiceGrpc;
@@ -40,6 +41,7 @@ public final class GrpcPeerCalls implements PeerCalls {
                     GroupForwardServiceGrpc.getServiceDescriptor(),
                     InspectionServiceGrpc.getServiceDescriptor(),
                     ReplicaServiceGrpc.getServiceDescriptor(),
+                    SampleServiceGrpc.getServiceDescriptor(),
                     SettingsServiceGrpc.getServiceDescriptor(),
                     RefusalServiceGrpc.getServiceDescriptor(),
                     CertificateServiceGrpc.getServiceDescriptor(),

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // The frame: which page the address means, asking for it again and again, and the login.
+import { actionButtons } from "./actions.js";
 import { attempt, call, isLoggedIn, logIn, logOut } from "./api.js";
 import { clusterPage, nodePage } from "./cluster.js";
+import { ActionDialog, actionFailure } from "./dialog.js";
 import { time } from "./format.js";
 import { groupPage, groupsPage } from "./groups.js";
 import { mqttPage, retainedPage, sessionPage, sessionsPage } from "./mqtt.js";
-import { address, failure, field, form, quiet } from "./parts.js";
+import { address, failure, field, form, quiet, state } from "./parts.js";
 import { h, render } from "./preact.js";
 import { queuePage, queuesPage } from "./queues.js";
 import { recordPage } from "./record.js";
 import { recordsPage } from "./records.js";
 import { replicationPage } from "./replication.js";
 import { partitionPage, topicPage, topicsPage } from "./topics.js";
-import { sample } from "./traffic.js";
 import { transactionPage, transactionsPage } from "./transactions.js";
 
 const REFRESH_MILLIS = 2000;
@@ -55,6 +56,8 @@ let isPaused = false;
 function open() {
   const [, name, query] = /^#?(\w*)\??(.*)$/.exec(location.hash);
   visit = {
+    name,
+    result: visit?.result?.next === location.hash ? { message: visit.result.message } : null,
     page: Object.hasOwn(PAGES, name) ? PAGES[name] : PAGES.cluster,
     query: Object.fromEntries(new URLSearchParams(query)),
   };
@@ -66,9 +69,8 @@ async function refresh(mine) {
   mine.isLoading = true;
   try {
     me = await call("WhoAmI");
-    // Asked on all pages, for the plots; but once is enough of a refusal in the audit log.
+    // Every page warns of stale metadata, but one refusal is enough for the audit log.
     if (nodes?.error?.status !== 403 || !mine.content) nodes = await attempt("ListNodes");
-    sample(nodes.nodes);
     Object.assign(mine, { content: await mine.page.load(mine.query, nodes), at: Date.now(), error: null });
   } catch (error) {
     mine.error = error;
@@ -128,8 +130,22 @@ function header() {
   );
 }
 
+function showAction(mine, action) {
+  mine.action = action;
+  if (action) mine.result = null;
+  draw();
+}
+
+function showResult(result) {
+  visit.result = result;
+  if (result.next) location.assign(result.next);
+  else if (!visit.isLogin) refresh(visit);
+  draw();
+}
+
 function draw() {
-  const { isLogin, page, query, content, error, at } = visit;
+  const mine = visit;
+  const { isLogin, page, query, content, error, at, action, result } = visit;
   const title = isLogin ? "Log in" : page.title(query);
   document.title = `${title} · Varve`;
   render(
@@ -138,7 +154,18 @@ function draw() {
       h(
         "main",
         null,
-        h("h1", { tabindex: -1 }, title),
+        h(
+          "div",
+          { class: "row ends heading" },
+          h("h1", { tabindex: -1 }, title),
+          content && actionButtons(mine.name, query, (chosen) => showAction(mine, chosen)),
+        ),
+        h(
+          "div",
+          { role: "status" },
+          result?.message && h("p", { class: "card" }, state("good", result.message)),
+          result?.error && actionFailure(result.error),
+        ),
         h("div", { role: "alert" }, error && failure(error)),
         content && (error || isPaused) && h("p", { class: "warn" }, `Showing data from ${time(at)}.`),
         !isLogin &&
@@ -147,6 +174,13 @@ function draw() {
         isLogin && loginForm(),
         !isLogin && h("div", null, content ?? (!error && quiet("Loading…"))),
       ),
+      action &&
+        h(ActionDialog, {
+          key: action,
+          action,
+          onResult: showResult,
+          onClose: () => mine.action === action && showAction(mine, null),
+        }),
     ],
     document.getElementById("console"),
   );

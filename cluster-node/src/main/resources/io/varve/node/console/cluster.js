@@ -4,7 +4,7 @@ import { attempt, call } from "./api.js";
 import { bytes, count, duration, word } from "./format.js";
 import { facts, failure, nodeLink, nothing, PARTITION_COLUMNS, section, state, table, why } from "./parts.js";
 import { h } from "./preact.js";
-import { plots } from "./traffic.js";
+import { nodeHistory, plots } from "./traffic.js";
 
 const nodeState = ({ status }) =>
   word(status) === "fenced" ? state("bad", "down") : state(word(status) === "alive" ? "good" : "warn", word(status));
@@ -27,12 +27,13 @@ export async function clusterPage(_query, { nodes, error }) {
   if (error?.status === 403)
     return nothing("You are not authorized to describe the cluster. Topics and Groups list those that you may see.");
   if (error) throw error;
-  const [cluster, ailing] = await Promise.all([
+  const [cluster, ailing, history] = await Promise.all([
     call("DescribeCluster"),
     attempt("ListPartitions", {
       filters: ["PARTITION_FILTER_UNDER_REPLICATED", "PARTITION_FILTER_OFFLINE"],
       pageSize: 20,
     }),
+    nodeHistory(),
   ]);
   return [
     facts({
@@ -45,7 +46,7 @@ export async function clusterPage(_query, { nodes, error }) {
     }),
     why(cluster),
     cluster.partitions.topics === 0 && nothing("No topics yet. Create one:", "varve topic create greetings"),
-    section("Traffic", plots()),
+    section("Traffic", plots(history)),
     section(
       "Nodes",
       table("Nodes", nodes, {
@@ -66,9 +67,10 @@ export async function clusterPage(_query, { nodes, error }) {
 export async function nodePage({ id }, { nodes, error }) {
   const node = nodes?.find((one) => one.id === Number(id));
   if (!node) throw error ?? new Error(`There is no node ${id}.`);
-  const [explained, held] = await Promise.all([
+  const [explained, held, history] = await Promise.all([
     attempt("Explain", { nodeId: node.id }),
     attempt("ListPartitions", { nodeId: node.id, pageSize: 100 }),
+    nodeHistory(node.id),
   ]);
   return [
     facts({
@@ -78,7 +80,7 @@ export async function nodePage({ id }, { nodes, error }) {
       "Up for": duration(node.traffic?.uptimeMs),
     }),
     why(explained),
-    section("Traffic", plots(node.id)),
+    section("Traffic", plots(history)),
     partitionTable("Partitions", held),
   ];
 }

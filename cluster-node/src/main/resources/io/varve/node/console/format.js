@@ -11,11 +11,24 @@ function scaled(value, units) {
 }
 
 export const count = (value) => (isKnown(value) ? BigInt(value).toLocaleString("en") : UNKNOWN);
+export const counted = (number, noun) => `${count(number)} ${noun}${number === 1 ? "" : "s"}`;
 export const bytes = (value) => scaled(value, { B: 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30, TiB: 2 ** 40 });
 export const rate = (value) => (isKnown(value) ? `${bytes(value)}/s` : UNKNOWN);
 export const frequency = (value) => (isKnown(value) ? `${short(value)}/s` : UNKNOWN);
 const MILLIS = { ms: 1, s: 1e3, min: 6e4, h: 36e5, d: 864e5 };
 export const duration = (millis) => scaled(millis, MILLIS);
+
+const CONFIG_UNITS = {
+  ms: { d: 864e5, h: 36e5, m: 6e4, s: 1e3 },
+  bytes: { TiB: 2 ** 40, GiB: 2 ** 30, MiB: 2 ** 20, KiB: 2 ** 10 },
+};
+
+/** Writes a config's value with the largest unit that keeps it exact. */
+export function withUnit(name, value) {
+  const units = value > 0 && Number.isSafeInteger(Number(value)) && CONFIG_UNITS[name.split(".").at(-1)];
+  const [unit, size] = Object.entries(units || {}).find(([, size]) => value % size === 0) ?? [];
+  return unit ? `${value / size}${unit}` : value;
+}
 
 /** Not known if a part is not. */
 export const sum = (values) => (values.every(isKnown) ? values.reduce((all, one) => all + Number(one), 0) : -1);
@@ -58,17 +71,40 @@ export function parseWhole(what, typed) {
   throw new Error(`"${typed}" is not a valid ${what}. Enter a whole number, 0 or greater.`);
 }
 
-/** Milliseconds since 1970. UTC unless it names a zone, as the times that are shown. */
-export function parseTime(typed) {
-  const text = typed.trim().toLowerCase().replace(/^@/, "");
-  if (/^-?(\s*\d+\s*(ms|s|min|m|h|d))+( ago)?$/.test(text)) {
-    const parts = [...text.matchAll(/(\d+)\s*([a-z]+)/g)];
-    return Date.now() - sum(parts.map(([, number, unit]) => number * (MILLIS[unit] ?? MILLIS.min)));
-  }
-  const [, day, clock = "00:00", zone = "Z"] =
-    /^(\d{4}-\d\d-\d\d)(?:(?:t|\s+)(\d\d:[\d:.,]+))?\s*(?:z|utc|([+-]\d\d:?\d\d))?$/.exec(text) ?? [];
-  const millis = Date.parse(`${day}T${clock.replace(",", ".")}${zone}`);
+const TYPED_MILLIS = { ...MILLIS, ns: 1e-6, us: 1e-3, µs: 1e-3, μs: 1e-3, m: MILLIS.min, w: 7 * MILLIS.d };
+
+/** Returns NaN for other text. As in the CLI, "M" is refused, because it could mean minutes or months. */
+function parseSpan(text) {
+  let millis = 0;
+  const rest = text.replace(/(\d+(?:_\d+)*(?:\.\d+)?)\s*(\p{L}+)\s*/gu, (_part, number, unit) => {
+    millis += number.replaceAll("_", "") * TYPED_MILLIS[unit === "M" ? unit : unit.toLowerCase()];
+    return "";
+  });
+  return text && !rest ? Math.floor(millis) : Number.NaN;
+}
+
+/** The number of digits tells seconds from milliseconds, microseconds and nanoseconds. */
+function parseEpoch(digits) {
+  const nanos = digits.length % 3 < 2 && { 3: 1e9, 4: 1e6, 5: 1e3, 6: 1 }[Math.floor(digits.length / 3)];
+  return nanos ? Number((BigInt(digits) * BigInt(nanos) + 999_999n) / 1_000_000n) : Number.NaN;
+}
+
+function parseDate(text) {
+  const [, day, clock = "00:00", hours = "+00", minutes = "00"] =
+    /^(\d{4}-\d\d-\d\d)(?:(?:t|\s+)(\d\d:[\d:.,]+))?\s*(?:z|utc|([+-]\d\d)(?::?(\d\d))?)?$/i.exec(text) ?? [];
   // Browsers make 2 March of 30 February.
-  if (!Number.isNaN(millis) && new Date(day).toJSON()?.startsWith(day)) return millis;
+  if (!new Date(day).toJSON()?.startsWith(day)) return Number.NaN;
+  return Date.parse(`${day}T${clock.replace(",", ".")}${hours}:${minutes}`) + (/[.,]\d{3}0*[1-9]/.test(clock) ? 1 : 0);
+}
+
+/** Reads the CLI's spellings of a time, as milliseconds since 1970. A time without a zone is UTC. */
+export function parseTime(typed) {
+  const text = typed.trim().replace(/^@\s*/, "");
+  if (/^now$/i.test(text)) return Date.now();
+  const readings = /^\d+$/.test(text)
+    ? [parseEpoch(text)]
+    : [parseDate(text), Date.now() - parseSpan(text.replace(/^-\s*| ago$/gi, ""))];
+  const millis = readings.find(Number.isSafeInteger);
+  if (millis !== undefined) return millis;
   throw new Error(`"${typed}" is not a valid time. Enter 2026-01-31 12:00 for UTC, 2026-01-31T13:00+01:00, or -15m.`);
 }

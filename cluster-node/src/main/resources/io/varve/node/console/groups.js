@@ -17,6 +17,7 @@ import {
   table,
   why,
 } from "./parts.js";
+import { gaps, groupHistory, lagPlot, lagTrend } from "./traffic.js";
 
 const describe = async (groups) =>
   groups.length ? (await call("DescribeGroups", { groups, includeLag: true })).groups : [];
@@ -39,26 +40,29 @@ export async function groupsPage(query) {
     "groups",
     query,
   );
+  const [described, history] = await Promise.all([describe(rows), groupHistory(rows)]);
   return [
     filterForm("groups", query),
     errors.map(failure),
     rows.length === 0
       ? nothing("No group matches the filter.")
-      : table("Groups", await describe(rows), {
+      : table("Groups", described, {
           Group: ({ group }) => link(group, "group", { group }),
-          "#Lag": lag,
+          "#Lag": (one) => lagTrend(history, one.group, lag(one)),
           State: groupState,
           "#Max time lag": longestWait,
           "#Members": (one) => count(one.members.length),
         }),
     pager,
+    gaps(history),
   ];
 }
 
 export async function groupPage(query) {
-  const [described, explained] = await Promise.all([
+  const [described, explained, history] = await Promise.all([
     describe([query.group]),
     attempt("Explain", { group: query.group }),
+    groupHistory([query.group]),
   ]);
   const group = only(described);
   const { rows, pager } = paged(group.offsets, "group", query);
@@ -70,6 +74,7 @@ export async function groupPage(query) {
       Coordinator: nodeLink(group.coordinator),
     }),
     why(explained),
+    lagPlot(history, query.group),
     section(
       "Committed offsets",
       table("Committed offsets", rows, {

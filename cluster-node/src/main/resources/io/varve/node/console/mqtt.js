@@ -20,7 +20,7 @@ import {
   why,
 } from "./parts.js";
 import { h } from "./preact.js";
-import { mqttPlots } from "./traffic.js";
+import { mqttPlots, nodeHistory } from "./traffic.js";
 
 const VIEWS = { mqtt: "Overview", sessions: "Sessions", retained: "Retained messages" };
 const DIRECTIONS = { MQTT_DIRECTION_IN: "from devices", MQTT_DIRECTION_OUT: "to devices", MQTT_DIRECTION_BOTH: "both" };
@@ -83,9 +83,10 @@ function routesSection(routes, query) {
 export async function mqttPage(query, { nodes = [] }) {
   // This call comes first, so that a user without the permission causes one refusal instead of three.
   const { routes } = await call("ListMqttRoutes");
-  const [{ shards }, explained] = await Promise.all([
+  const [{ shards }, explained, history] = await Promise.all([
     call("DescribeMqttShards"),
     attempt("Explain", { mqttClientId: "" }),
+    nodeHistory(),
   ]);
   if (shards.length === 0)
     return [
@@ -111,7 +112,7 @@ export async function mqttPage(query, { nodes = [] }) {
       Retained: total(shards, "retained"),
     }),
     why({ ...explained, summary: "" }),
-    mqttPlots(),
+    mqttPlots(history),
     routesSection(routes, query),
     titledTable("Nodes", nodes, {
       Node: (node) => nodeLink(node.id),

@@ -28,8 +28,13 @@ export const PARTITION_COLUMNS = {
   "In sync": (one) => one.isr.join(", "),
 };
 
+const hint = (error) =>
+  error.metadata?.operation && error.metadata.principal
+    ? ["An administrator can grant the permission with ", h("code", null, error.hint)]
+    : error.hint;
+
 export const failure = (error) =>
-  h("div", { class: "card" }, h("p", null, state("bad", error.message)), error.hint && h("p", null, error.hint));
+  h("div", { class: "card" }, h("p", null, state("bad", error.message)), error.hint && h("p", null, hint(error)));
 
 export const nothing = (text, command) =>
   h("div", { class: "card" }, h("p", null, text), command && h("pre", null, command));
@@ -107,7 +112,7 @@ export const filterForm = (page, query) =>
     h("button", { type: "submit" }, "Filter"),
   );
 
-const withCommands = (text) => text.split("`").map((part, i) => (i % 2 ? h("code", null, part) : part));
+export const withCommands = (text) => text.split("`").map((part, i) => (i % 2 ? h("code", null, part) : part));
 
 /** What `varve why` says. That takes a right to the cluster, without which the rest of a page still stands. */
 export function why({ error, summary, problems, notices }) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pages of all topics, of one, and of a partition.
 import { attempt, call, only } from "./api.js";
-import { bytes, count, duration, sum, word } from "./format.js";
+import { bytes, count, duration, sum, withUnit, word } from "./format.js";
 import {
   facts,
   failure,
@@ -18,6 +18,7 @@ import {
   why,
 } from "./parts.js";
 import { h } from "./preact.js";
+import { gaps, rateTrend, topicHistory, topicPlot } from "./traffic.js";
 
 /** Describing a topic asks the leader of each partition, and a list does so again and again. */
 const DESCRIBED_PARTITIONS = 500;
@@ -33,6 +34,9 @@ function judged(topic) {
 }
 
 const size = (topic) => bytes(topic && sum(topic.partitions.map((one) => one.sizeBytes)));
+
+const configValue = ({ name, value }) =>
+  withUnit(name, value) === value ? value : `${value} (${withUnit(name, value)})`;
 
 function topicState({ partitions }) {
   const ailing = partitions.filter((one) => one.status !== "ok").length;
@@ -51,6 +55,7 @@ export async function topicsPage(query) {
   const names = rows.map((row) => row.name);
   const isFew = names.length > 0 && sum(rows.map((row) => row.partitions)) <= DESCRIBED_PARTITIONS;
   const found = (isFew && (await attempt("DescribeTopics", { names })).topics) || [];
+  const history = await topicHistory(names);
   const described = new Map(found.filter((topic) => !topic.error).map((topic) => [topic.name, judged(topic)]));
   return [
     filterForm("topics", query),
@@ -59,20 +64,24 @@ export async function topicsPage(query) {
       : table("Topics", rows, {
           Topic: ({ name }) => link(name, "topic", { topic: name }),
           State: ({ name }) => (described.has(name) ? topicState(described.get(name)) : "–"),
+          "#In": ({ name }) => rateTrend(history, name, "produced"),
+          "#Out": ({ name }) => rateTrend(history, name, "consumed"),
           "#Size": ({ name }) => size(described.get(name)),
           "#Partitions": (row) => count(row.partitions),
           "#Replicas": (row) => row.replicationFactor,
           Durability: (row) => row.durability,
         }),
     pager,
+    gaps(history),
   ];
 }
 
 export async function topicPage(query) {
   const { topic } = query;
-  const [{ topics }, explained] = await Promise.all([
+  const [{ topics }, explained, history] = await Promise.all([
     call("DescribeTopics", { names: [topic] }),
     attempt("Explain", { topic }),
+    topicHistory([topic]),
   ]);
   const found = judged(only(topics));
   const { rows, pager } = paged(found.partitions, "topic", query);
@@ -86,6 +95,7 @@ export async function topicPage(query) {
       Durability: found.durability,
     }),
     why(explained),
+    topicPlot(history, topic),
     section(
       "Partitions",
       table(
@@ -101,7 +111,7 @@ export async function topicPage(query) {
       pager,
     ),
     own.length > 0 &&
-      section("Config overrides", table("Configs", own, { Config: (one) => one.name, Value: (one) => one.value })),
+      section("Config overrides", table("Configs", own, { Config: (one) => one.name, Value: configValue })),
   ];
 }
 

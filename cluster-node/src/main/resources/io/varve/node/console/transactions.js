@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pages of all transactional ids, and of one.
 import { call, only } from "./api.js";
+import { change, warning } from "./dialog.js";
 import { count, duration, time, word } from "./format.js";
 import { facts, failure, link, nodeLink, nothing, paged, partitionLink, section, state, table } from "./parts.js";
 import { h } from "./preact.js";
@@ -41,6 +42,18 @@ export async function transactionsPage(query) {
     pager,
   ];
 }
+
+export const abortTransaction = ({ id }) => ({
+  title: `Abort the transaction of ${id}`,
+  verb: "Abort",
+  confirm: id,
+  fields: () =>
+    warning("This aborts the transaction that is open when you confirm. Committed readers never see its records."),
+  async run() {
+    await change("AbortTransaction", { transactionalId: id });
+    return { message: `Aborted the transaction of ${id}.` };
+  },
+});
 
 export async function transactionPage(query) {
   const one = only((await call("DescribeTransactions", { transactionalIds: [query.id] })).transactions);

@@ -62,7 +62,8 @@ class VotersTlsTest {
                         null,
                         null,
                         0,
-                        old.security().consoleClients()));
+                        old.security().consoleClients(),
+                        old.security().consoleActions()));
         return new NodeConfig(
                 config.identity(),
                 config.storage(),

@@ -27,6 +27,9 @@ import org.openqa.selenium.interactions.Actions;
 
 /** Headless Chromium, which can reach nothing but loopback. Confined to one thread. */
 public final class Browser implements AutoCloseable {
+    /** Another site's name, which this browser resolves to loopback. */
+    static final String REBOUND_HOST = "rebound.test";
+
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
     private final ChromeDriver driver;
@@ -41,7 +44,7 @@ public final class Browser implements AutoCloseable {
                         "--disable-background-networking",
                         "--disable-component-update",
                         "--no-proxy-server",
-                        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
+                        "--host-resolver-rules=MAP " + REBOUND_HOST + " 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
         if ("root".equals(System.getProperty("user.name"))) {
             options.addArguments("--no-sandbox"); // else it does not start
         }
@@ -62,10 +65,13 @@ public final class Browser implements AutoCloseable {
     /** Waits until the page shows all of these, and returns its text with single spaces. */
     public String sees(String... texts) {
         AtomicReference<String> page = new AtomicReference<>("");
-        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(200)).untilAsserted(() -> {
-            page.set(script("return document.body.innerText").replaceAll("\\s+", " "));
-            assertThat(page.get()).contains(texts);
-        });
+        await().atMost(PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(100))
+                .untilAsserted(() -> {
+                    page.set(script("return document.body.innerText").replaceAll("\\s+", " "));
+                    assertThat(page.get()).contains(texts);
+                });
         return String.valueOf(page.get());
     }
 
@@ -121,6 +127,27 @@ public final class Browser implements AutoCloseable {
                     return found != null;
                 });
         return this;
+    }
+
+    /** Replaces the text of the field that has the focus. */
+    public Browser retype(String text) {
+        new Actions(driver)
+                .keyDown(Keys.CONTROL)
+                .sendKeys("a")
+                .keyUp(Keys.CONTROL)
+                .sendKeys(Keys.BACK_SPACE)
+                .perform();
+        return type(text);
+    }
+
+    /** Returns the text of the page's first frame. */
+    String frameText() {
+        driver.switchTo().frame(0);
+        try {
+            return script("return document.body.innerText");
+        } finally {
+            driver.switchTo().defaultContent();
+        }
     }
 
     /** Sends a command of the Chrome DevTools Protocol. */

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
+import org.openqa.selenium.Keys;
 
 @VarveCluster(brokers = 3)
 @Timeout(600)
@@ -49,20 +50,33 @@ class ConsoleIT {
                 browser.press("Groups").sees("billing", "stable", "audit");
                 browser.looksRight("groups");
                 browser.press("audit").sees("orders:0", "unassigned");
+                browser.until("/peak [1-9]/.test(document.querySelector('figure').innerText)");
                 browser.looksRight("group");
                 browser.press("Topics").sees("payments");
+                browser.until("/orders.*KiB.s/.test(document.body.innerText)");
                 browser.looksRight("topics");
+                assertThat(browser.click("Read-only").sees("console.actions: true"))
+                        .doesNotContain("Create topic");
+                browser.click("Close");
                 browser.press("orders").sees("orders:5 ● ok", "retention.ms 86400000");
                 browser.press("Browse records").sees("50 records", "honey", "header source web");
                 browser.looksRight("records");
                 browser.click("Cluster").sees("KiB/s", "● healthy");
                 browser.until("/p99 [\\d.]+ m?s/.test(document.querySelectorAll('figure')[1].innerText)");
                 browser.looksRight("busy");
+                assertThat(browser.open(nodes.http(1) + "?reloaded").sees("Throughput"))
+                        .as("the first rendering has the history")
+                        .containsPattern("peak [\\d.]+ KiB/s");
+                browser.tabTo("Pause updates")
+                        .tabTo("")
+                        .type(Keys.ARROW_LEFT.toString())
+                        .sees(" UTC");
                 browser.tabTo("node 3");
 
                 nodes.kill(3);
 
-                browser.sees("unhealthy", "node 3 ✖ down", "BROKER_DOWN", "Next:");
+                browser.sees(
+                        "unhealthy", "node 3 ✖ down", "BROKER_DOWN", "Next:", "The history of node 3 is not included");
                 assertThat(browser.focused())
                         .as("updates leave the keyboard where it is")
                         .isEqualTo("node 3");
@@ -245,7 +259,8 @@ class ConsoleIT {
         assertThat(ask(port, list, "localhost", " ".repeat(65_537))).contains(" 413 ");
         assertThat(ask(port, "GET /console/api/ListTopics", "localhost", "")).contains(" 405 ");
         assertThat(ask(port, "POST /console/api/DeleteTopics", "localhost", "{}"))
-                .contains(" 404 ");
+                .contains(" 403 ", "console.actions");
+        assertThat(ask(port, "POST /console/api/DeleteUser", "localhost", "{}")).contains(" 404 ");
         assertThat(ask(port, "GET /console/ConsoleFiles.class", "localhost", ""))
                 .contains(" 404 ");
     }

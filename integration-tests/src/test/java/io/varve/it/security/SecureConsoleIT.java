@@ -46,6 +46,22 @@ class SecureConsoleIT {
                     .doesNotContain(SecureNode.CANARY, "Basic");
             await().untilAsserted(() -> assertThat(node.log()).containsPattern("\"refused\".*User:ann.*prices"));
 
+            browser.open(console + "/#topic?topic=prices").sees("Topic prices", "Throughput");
+            browser.click("Delete topic")
+                    .type("prices\n")
+                    .sees("User:ann may not delete topic prices", "varve acl allow ann delete topic:prices");
+            browser.looksRight("action-denied");
+            browser.open(console + "/#topic?topic=ann").sees("Topic ann", "Throughput");
+            // Closing the node checks that the value is in no log.
+            browser.click("Produce record")
+                    .click("value")
+                    .type(SecureNode.CANARY)
+                    .click("Produce")
+                    .sees("Produced to ann:0");
+            await().untilAsserted(() -> assertThat(node.log())
+                    .containsPattern("\"refused\".*User:ann.*DeleteTopics.*prices")
+                    .containsPattern("\"console-action\".*User:ann.*Append.*topic:ann.*OK"));
+
             node.password("ann", "another " + SecureNode.PASSWORD);
 
             browser.sees("Password", "the token has expired");

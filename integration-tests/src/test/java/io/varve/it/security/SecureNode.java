@@ -52,6 +52,7 @@ final class SecureNode implements AutoCloseable {
         NodeFiles open = NodeFiles.in(directory, directory.resolve("data"));
         files = open.with("security", "on")
                 .with("log.level", "debug")
+                .with("console.actions", "true")
                 .with("connections.per.address", 50)
                 .with("peer.bind", "127.0.0.1:" + peerPort)
                 .with(

@@ -5,10 +5,13 @@ import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import io.netty.channel.EventLoopGroup;
 import io.varve.broker.Broker;
+import io.varve.broker.history.HistoryQueries;
+import io.varve.grpc.call.ServiceBinder;
 import io.varve.grpc.control.ControlServices;
 import io.varve.grpc.data.DataServices;
 import io.varve.grpc.data.QueueServices;
 import io.varve.grpc.security.LoginGrpcService;
+import io.varve.proto.v1.HistoryServiceGrpc;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
@@ -26,14 +29,19 @@ public final class PublicServices {
      * @param workers the event loops of the connections
      * @param calls runs unary calls, and encodes their responses
      */
-    public PublicServices(Broker broker, EventLoopGroup workers, Executor calls) {
+    public PublicServices(Broker broker, HistoryQueries history, EventLoopGroup workers, Executor calls) {
         this.broker = broker;
         control = new ControlServices(broker, workers, calls);
         data = new DataServices(broker.data());
         queues = new QueueServices(broker);
+        BindableService histories = new ServiceBinder(HistoryServiceGrpc.getServiceDescriptor(), calls)
+                .async(HistoryServiceGrpc.getDescribeNodeHistoryMethod(), history::ofNodes)
+                .async(HistoryServiceGrpc.getDescribeTopicHistoryMethod(), history::ofTopics)
+                .async(HistoryServiceGrpc.getDescribeGroupHistoryMethod(), history::ofGroups);
         Stream<BindableService> others = Stream.concat(
                 control.services().stream(),
-                Stream.<BindableService>of(new LoginGrpcService(broker.authentication()), queues::definition));
+                Stream.<BindableService>of(
+                        new LoginGrpcService(broker.authentication()), queues::definition, histories));
         definitions = Stream.concat(others.map(BindableService::bindService), data.definitions().stream())
                 .toList();
     }

@@ -37,6 +37,9 @@ public record FeatureRange(int min, int max) {
     /** A node whose software supports this level serves consumers as a follower, whatever the cluster's level is. */
     public static final int FOLLOWER_READS = 8;
 
+    /** A node whose software supports this level responds to requests for its history. */
+    public static final int HISTORY = 8;
+
     /** What this software understands. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, SLOW_NODES);
 
