@@ -148,7 +148,7 @@ class Schedule:
                 self.results.put(name, client.name, number, runner.run(client, row, topic, length).figures)
             if row.workload == "produce" and not kept:
                 runner.delete(topic)
-            if row.bare and number in self.numbers and client is clients[-1]:
+            if row.bare and number in self.numbers[: 1 if self.asked.quick else None] and client is clients[-1]:
                 if (row.bare, number) not in self.baselines:
                     self.baselines[row.bare, number] = runner.bare(row.bare)
                 self.results.put(name, "bare", number, self.baselines[row.bare, number])
