@@ -5,7 +5,7 @@ package io.varve.storage;
  * When and where many logs are flushed together: see {@link io.varve.storage.journal.Journal}.
  *
  * @param fromLogs the journal is used while at least this many logs of the directory have received the most recent batches; below it each log flushes its own file,
- *     which is cheaper then. {@link #NEVER} for never
+ *     unless its group is very small. {@link #NEVER} for never
  * @param maxGroupBytes a log with more than this to flush at once flushes its own file: it would be written twice otherwise
  * @param fileBytes a file of the journal is full from here on
  * @param files how many files there may be; while all of them are needed, logs flush their own files

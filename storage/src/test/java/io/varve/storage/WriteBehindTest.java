@@ -211,6 +211,21 @@ class WriteBehindTest {
     }
 
     @Test
+    void shouldJournalOnlyTheSmallGroupsOfASingleBusyLog() throws Exception {
+        settings = JournalSettings.DEFAULT.withWriteBehindBytes(BUDGET_BYTES);
+        crashAndRestart();
+        for (int i = 0; i < 10_000; i++) {
+            stage(0, "a");
+        }
+
+        append("b", "c", "d");
+        assertThat(deferredBytes()).isPositive();
+
+        append("e".repeat(20_000));
+        assertThat(deferredBytes()).isZero();
+    }
+
+    @Test
     void shouldUseTheJournalOnlyWhileManyLogsReceiveBatches() throws Exception {
         settings = new JournalSettings(4, 64 << 10, 16 << 20, 2, BUDGET_BYTES, 0);
         crashAndRestart();

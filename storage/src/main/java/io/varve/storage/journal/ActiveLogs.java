@@ -41,6 +41,10 @@ public final class ActiveLogs {
         count = Math.max(inWindow, inPreviousWindow);
     }
 
+    long batches() {
+        return batches.get();
+    }
+
     int count() {
         return count;
     }

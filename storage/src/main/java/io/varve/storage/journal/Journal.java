@@ -51,6 +51,15 @@ public final class Journal {
     /** Full files are kept until they have this much for each of their logs, because freeing them costs one flush per log. */
     private static final long KEPT_BYTES_PER_LOG = 1 << 20;
 
+    /** A file with few logs is full at this size, plus what is kept for each log. */
+    private static final long MIN_FILE_BYTES = 8 << 20;
+
+    /** Such a group gains even with few logs: the journal overwrites blocks, so its flush has no file size or allocation to commit. */
+    private static final long SMALL_GROUP_BYTES = 16 << 10;
+
+    /** The gain begins when a file is reused, so a directory that is hardly written to creates none for small groups. */
+    private static final long SMALL_GROUPS_FROM_BATCHES = 10_000;
+
     /** A third or later file is created only while the disk has room for this many. */
     private static final int ROOM_IN_FILES = 64;
 
@@ -206,7 +215,10 @@ public final class Journal {
 
     /** Returns whether a group of this size is cheaper to flush here than in its log's own file. */
     public boolean wants(long groupBytes) {
-        return usable && groupBytes <= settings.maxGroupBytes() && activeLogs.count() >= settings.fromLogs();
+        return usable
+                && groupBytes <= settings.maxGroupBytes()
+                && (activeLogs.count() >= settings.fromLogs()
+                        || (groupBytes <= SMALL_GROUP_BYTES && activeLogs.batches() >= SMALL_GROUPS_FROM_BATCHES));
     }
 
     /** Returns whether a segment of this size may be written behind the journal. */
@@ -344,7 +356,9 @@ public final class Journal {
 
     private @Nullable JournalFile fileFor(long bytes, boolean mustHaveRoom) throws IOException {
         JournalFile now = current;
-        boolean fits = now != null && now.hasRoom(bytes, settings.fileBytes());
+        boolean fits = now != null
+                && now.hasRoom(
+                        bytes, Math.min(settings.fileBytes(), MIN_FILE_BYTES + now.logCount() * KEPT_BYTES_PER_LOG));
         if (now != null && fits && (mustHaveRoom || !now.isExtra())) {
             return now;
         }
