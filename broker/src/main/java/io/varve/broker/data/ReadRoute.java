@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 
 /**
- * Decides which replica one consumer reads one partition from (P56). Only the leader's {@link ReplicaSelector} counts, so that the setting can
- * be changed in a rolling restart. <i>Confined to the partition loop</i> once the reader has started.
+ * Decides which replica one consumer reads one partition from (P56). A node redirects consumers, and serves them as a follower, only
+ * with {@link ReplicaSelector#RACK}. <i>Confined to the partition loop</i> once the reader has started.
  */
 final class ReadRoute {
     private static final long CHECK_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
@@ -52,11 +52,9 @@ final class ReadRoute {
         } else {
             this.leaderPath = isSameRack ? RackTraffic.Path.LEADER_SAME_RACK : RackTraffic.Path.LEADER_OTHER_RACK;
         }
-        this.request = isSameRack && consumer.followsRedirects() ? request.allowingFollower() : request;
-        this.seeksFollower = lookup.selector == ReplicaSelector.RACK
-                && consumer.followsRedirects()
-                && !rack.isEmpty()
-                && !isSameRack;
+        boolean optedIn = lookup.selector == ReplicaSelector.RACK && consumer.followsRedirects();
+        this.request = optedIn && isSameRack ? request.allowingFollower() : request;
+        this.seeksFollower = optedIn && !rack.isEmpty() && !isSameRack;
         this.checkNanos = seeksFollower ? redirects.onRead(partition, request.offset(), System.nanoTime()) : 0;
     }
 

@@ -62,7 +62,7 @@ final class HealthCheck {
 
     private String offlineStep = "";
     private boolean awaitsOperator;
-    /** The under-replicated partitions that lack more than the replicas that are excluded as slow (P53). */
+    /** The under-replicated partitions that lack more than slow replicas that they can do without (P53). */
     private int lagging;
 
     private record Link(int leader, int follower) {}
@@ -146,7 +146,7 @@ final class HealthCheck {
             List<Integer> missing = cluster.outOfSync(partition);
             if (!missing.isEmpty()) {
                 counts.setUnderReplicated(counts.getUnderReplicated() + 1);
-                if (!missing.stream().allMatch(node -> SlowReplicas.isExcluded(image, partition, node))) {
+                if (!missing.stream().allMatch(node -> SlowReplicas.isDispensable(image, partition, node))) {
                     lagging++;
                 }
                 missingInSync.addAll(missing);

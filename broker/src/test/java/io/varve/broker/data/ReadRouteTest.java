@@ -85,4 +85,12 @@ class ReadRouteTest {
         other.close();
         assertThat(select(route(ReplicaSelector.RACK, "b", true))).isEqualTo(2);
     }
+
+    @Test
+    void shouldServeAsAFollowerOnlyIfTheNodeHasOptedIn() {
+        assertThat(route(ReplicaSelector.LEADER, "a", true).request().allowsFollower())
+                .isFalse();
+        assertThat(route(ReplicaSelector.RACK, "a", true).request().allowsFollower())
+                .isTrue();
+    }
 }

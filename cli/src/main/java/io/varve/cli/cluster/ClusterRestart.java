@@ -12,7 +12,6 @@ import io.varve.cli.local.LocalRestart;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import io.varve.proto.v1.DescribeClusterResponse;
-import io.varve.proto.v1.NodeDuty;
 import io.varve.proto.v1.NodeListing;
 import io.varve.proto.v1.NodeStatus;
 import java.io.IOException;
@@ -83,27 +82,30 @@ final class ClusterRestart implements Callable<Integer> {
                             .thenComparing(NodeListing::getId))
                     .toList();
             for (NodeListing node : order) {
-                if (new RestartHealth(awaitHealth(nodes, Optional.empty())).needsDrain(node.getId())) {
-                    drain(nodes, node.getId());
+                int id = node.getId();
+                try (var drain =
+                        new RestartDrain(id, nodes::health, duty -> nodes.setDuty(id, duty), console.err()::println)) {
+                    if (new RestartHealth(awaitHealth(nodes, Optional.empty())).needsDrain(id, nodes::partitions)) {
+                        // P54: the slow replicas may need longer to catch up than a stopping node can wait.
+                        console.println("draining node " + id + ", so that slow nodes rejoin the ISRs that need them");
+                        drain.begin();
+                        nodes.awaitFewestLeaders(id);
+                        awaitHealth(nodes, Optional.empty());
+                    }
+                    restartAndAwait(nodes, node);
                 }
-                long beganNanos = System.nanoTime();
-                restart(node.getId());
-                String state = awaitHealth(nodes, Optional.of(node)).getHealthy()
-                        ? "healthy"
-                        : "healthy, except for slow nodes,";
-                console.println("node " + node.getId() + " was restarted, and the cluster is " + state + " after "
-                        + Units.seconds((System.nanoTime() - beganNanos) / 1e9));
             }
         }
         return ExitStatus.OK.code();
     }
 
-    /** P54: the slow replicas may need longer to catch up than a node that is shutting down can wait. */
-    private void drain(NodeWatch nodes, int id) {
-        console.println("draining node " + id + ", so that slow nodes rejoin the ISRs that need them");
-        nodes.setDuty(id, NodeDuty.NODE_DUTY_FOLLOW);
-        nodes.awaitFewestLeaders(id);
-        awaitHealth(nodes, Optional.empty());
+    private void restartAndAwait(NodeWatch nodes, NodeListing node) throws IOException, InterruptedException {
+        long beganNanos = System.nanoTime();
+        restart(node.getId());
+        String state =
+                awaitHealth(nodes, Optional.of(node)).getHealthy() ? "healthy" : "healthy, except for slow nodes,";
+        console.println("node " + node.getId() + " was restarted, and the cluster is " + state + " after "
+                + Units.seconds((System.nanoTime() - beganNanos) / 1e9));
     }
 
     private void restart(int id) throws IOException, InterruptedException {

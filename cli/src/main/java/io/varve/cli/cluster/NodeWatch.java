@@ -10,8 +10,10 @@ import io.varve.cli.WaitIndicator;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.DescribeClusterResponse;
+import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.NodeDuty;
 import io.varve.proto.v1.NodeListing;
+import io.varve.proto.v1.PartitionListing;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
@@ -49,6 +51,16 @@ final class NodeWatch {
 
     Optional<NodeListing> node(int id) {
         return nodes().stream().filter(node -> node.getId() == id).findFirst();
+    }
+
+    List<PartitionListing> partitions() {
+        return AdminMessages.of(client)
+                .clusterMessages()
+                .listPartitions(ListPartitionsRequest.newBuilder()
+                        .setIncludeInternal(true)
+                        .build())
+                .join()
+                .getPartitionsList();
     }
 
     DescribeClusterResponse health() {

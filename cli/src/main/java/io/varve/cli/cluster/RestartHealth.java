@@ -3,8 +3,10 @@ package io.varve.cli.cluster;
 
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterResponse;
+import io.varve.proto.v1.PartitionListing;
+import java.util.List;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Supplier;
 
 /** What the cluster's health means for a rolling restart. <i>Immutable.</i> */
 public record RestartHealth(DescribeClusterResponse health) {
@@ -17,16 +19,49 @@ public record RestartHealth(DescribeClusterResponse health) {
     }
 
     /** Returns whether the node should now be drained, so that slow replicas replace it in its ISRs before it stops (P54). */
-    public boolean needsDrain(int nodeId) {
-        String subject = "broker=" + nodeId;
+    public boolean needsDrain(int nodeId, Supplier<List<PartitionListing>> partitions) {
         // A drain would cancel a decommission.
-        boolean hasDuty = health.getNoticesList().stream()
-                .filter(notice -> notice.getSubject().equals(subject))
-                .map(ClusterProblem::getReason)
-                .anyMatch(Set.of("BROKER_LEAVING", "BROKER_DRAINED")::contains);
-        return !hasDuty
-                && obstacle().isEmpty()
-                && health.getProblemsList().stream()
-                        .anyMatch(slow -> !slow.getSubject().equals(subject));
+        if (hasNotice(nodeId, "BROKER_LEAVING")
+                || isDrained(nodeId)
+                || obstacle().isPresent()
+                || health.getProblemsList().stream().allMatch(slow -> isAbout(slow, nodeId))) {
+            return false;
+        }
+        List<PartitionListing> listed = partitions.get();
+        // A partition that this user may not describe could need the drain too.
+        return listed.size() < health.getPartitions().getTotal()
+                || listed.stream().anyMatch(partition -> needsSlowReplica(partition, nodeId));
+    }
+
+    boolean isDrained(int nodeId) {
+        return hasNotice(nodeId, "BROKER_DRAINED");
+    }
+
+    /** A slow ISR member does not count, because only the drain keeps it in the ISR. */
+    private boolean needsSlowReplica(PartitionListing partition, int stopping) {
+        long remaining = partition.getIsrList().stream()
+                .filter(node -> node != stopping && !isSlow(node))
+                .count();
+        return partition.getIsrList().contains(stopping)
+                && remaining < partition.getMinInsyncReplicas()
+                && partition.getReplicasList().stream().anyMatch(node -> node != stopping && isSlow(node));
+    }
+
+    private boolean isSlow(int nodeId) {
+        return contains(health.getProblemsList(), nodeId, "BROKER_SLOW");
+    }
+
+    private boolean hasNotice(int nodeId, String reason) {
+        return contains(health.getNoticesList(), nodeId, reason);
+    }
+
+    private static boolean contains(List<ClusterProblem> problems, int nodeId, String reason) {
+        return problems.stream()
+                .anyMatch(problem ->
+                        isAbout(problem, nodeId) && problem.getReason().equals(reason));
+    }
+
+    private static boolean isAbout(ClusterProblem problem, int nodeId) {
+        return problem.getSubject().equals("broker=" + nodeId);
     }
 }

@@ -34,7 +34,8 @@ record ClusterState(DescribeQuorumResponse quorum, List<PartitionListing> partit
 
     /** Returns whether an ISR cannot spare the node until a drain has brought a slow replica back. */
     boolean needsDrain(int nodeId) {
-        return health.needsDrain(nodeId) && costOfStopping(nodeId, true).isPresent();
+        return health.needsDrain(nodeId, this::partitions)
+                && costOfStopping(nodeId, true).isPresent();
     }
 
     private Optional<String> quorumCost(int nodeId, boolean allowDowntime) {

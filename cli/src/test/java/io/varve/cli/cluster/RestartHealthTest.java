@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterResponse;
+import io.varve.proto.v1.NodeDuty;
+import io.varve.proto.v1.PartitionListing;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -33,6 +37,44 @@ class RestartHealthTest {
         var restart =
                 new RestartHealth(health.addNotices(about(2, "BROKER_LEAVING")).build());
 
-        assertThat(Stream.of(1, 2, 3).filter(restart::needsDrain)).containsExactly(1);
+        assertThat(Stream.of(1, 2, 3).filter(node -> restart.needsDrain(node, () -> partition(2, 1, 2))))
+                .containsExactly(1);
+    }
+
+    private static List<PartitionListing> partition(int minIsr, Integer... isr) {
+        return List.of(PartitionListing.newBuilder()
+                .addAllReplicas(List.of(1, 2, 3))
+                .addAllIsr(List.of(isr))
+                .setMinInsyncReplicas(minIsr)
+                .build());
+    }
+
+    @Test
+    void shouldDrainOnlyWhereAMinimumDependsOnASlowReplica() {
+        var restart = new RestartHealth(health.build());
+
+        assertThat(restart.needsDrain(1, () -> partition(1, 1, 2))).isFalse();
+        assertThat(restart.needsDrain(4, () -> partition(2, 1, 2))).isFalse();
+        assertThat(restart.needsDrain(1, () -> partition(1, 1))).isTrue();
+        assertThat(restart.needsDrain(1, () -> partition(2, 1, 2, 3))).isTrue();
+    }
+
+    @Test
+    void shouldUndoOnlyItsOwnDrainAndOnlyIfNoRestartHasEndedIt() {
+        List<Object> calls = new ArrayList<>();
+        try (var drain = new RestartDrain(1, health::build, calls::add, calls::add)) {
+            drain.begin();
+        }
+        assertThat(calls).as("after a restart").containsExactly(NodeDuty.NODE_DUTY_FOLLOW);
+
+        calls.clear();
+        health.addNotices(about(1, "BROKER_DRAINED"));
+        new RestartDrain(1, health::build, calls::add, calls::add).close();
+        assertThat(calls).as("drained by an operator").isEmpty();
+
+        try (var drain = new RestartDrain(1, health::build, calls::add, calls::add)) {
+            drain.begin();
+        }
+        assertThat(calls).containsExactly(NodeDuty.NODE_DUTY_FOLLOW, NodeDuty.NODE_DUTY_ALL);
     }
 }

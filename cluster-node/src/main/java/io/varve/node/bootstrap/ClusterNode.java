@@ -176,14 +176,14 @@ public final class ClusterNode implements AutoCloseable {
                 http.address());
     }
 
-    /** A partition without a leader does not count, because there is nothing to catch up with. Nor does an excluded replica (P53). */
+    /** A partition without a leader does not count, because there is nothing to catch up with. Nor does a dispensable slow replica (P53). */
     private long replicasBehind() {
         MetadataImage image = base.metadata().source().image();
         return image.topics().all().stream()
                 .flatMap(topic -> topic.partitions().stream())
                 .filter(partition -> partition.hasLeader()
                         && partition.outOfSync().contains(config.identity().id()))
-                .filter(partition -> !SlowReplicas.isExcluded(
+                .filter(partition -> !SlowReplicas.isDispensable(
                         image, partition, config.identity().id()))
                 .count();
     }

@@ -27,7 +27,7 @@ public final class ReplicaMetadata {
                         p.replicas(),
                         p.move().map(Move::added).orElse(List.of()),
                         p.move().map(Move::bytesPerSecond).orElse(0L),
-                        p.move().isPresent()),
+                        p.neededByMove()),
                 p.isr(),
                 p.elr(),
                 p.effectiveMinIsr(),

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -40,12 +41,18 @@ final class LatencyComparison {
         }
     }
 
-    LatencyComparison(MetadataImage image, Map<Integer, LatencyReport> reports, long thresholdNanos) {
+    /** @param hosts the nodes that have replicas */
+    LatencyComparison(
+            MetadataImage image, Map<Integer, LatencyReport> reports, Set<Integer> hosts, long thresholdNanos) {
         this.image = image;
         this.reports = reports;
         this.thresholdNanos = thresholdNanos;
         reports.forEach(this::addLinks);
-        diskBaselineNanos = baseline(reports.values().stream().map(LatencyReport::disk));
+        // An idle disk is no measure for busy ones, unless there is nothing else to compare.
+        boolean onlyHosts = hosts.size() > 1 && hosts.stream().anyMatch(reports::containsKey);
+        diskBaselineNanos = baseline(reports.entrySet().stream()
+                .filter(entry -> !onlyHosts || hosts.contains(entry.getKey()))
+                .map(entry -> entry.getValue().disk()));
         linkBaselineNanos = baseline(links.stream().map(Link::roundTrip));
         crossRackBaselineNanos =
                 baseline(links.stream().filter(Link::crossesRacks).map(Link::roundTrip));
@@ -132,12 +139,25 @@ final class LatencyComparison {
     boolean hasRecovered(int node) {
         LatencyReport report = reports.get(node);
         return report != null
-                && report.disk().medianNanos() < limit(diskBaselineNanos) / 2
+                && report.disk().medianNanos() < recoveryLimit(node, Cause.DISK, diskBaselineNanos)
                 && links.stream()
                         .filter(link -> link.touches(node)
                                 && !broker(link.otherEnd(node)).isSlow())
-                        .allMatch(
-                                link -> link.roundTrip().medianNanos() - link.busyNanos() < limit(baseline(link)) / 2);
+                        .allMatch(link -> link.roundTrip().medianNanos() - link.busyNanos()
+                                < recoveryLimit(node, Cause.LINK, baseline(link)));
+    }
+
+    /** While an unmarked node is away, the slow disks or links may be the current baseline, so the one in the mark counts. */
+    private long recoveryLimit(int node, Cause cause, long currentBaselineNanos) {
+        boolean lacksReport = image.brokers().values().stream()
+                .anyMatch(other -> !other.isSlow() && !reports.containsKey(other.id()));
+        long baselineNanos = broker(node)
+                .liveness()
+                .slowness()
+                .filter(mark -> lacksReport && mark.cause() == cause)
+                .map(mark -> mark.baselineMicros() * 1000)
+                .orElse(currentBaselineNanos);
+        return limit(baselineNanos) / 2;
     }
 
     private BrokerImage broker(int node) {

@@ -84,6 +84,7 @@ final class LeaderBalance {
                     sort(topic, p, able, away, home);
                 }
                 if (away.size() == MOST_AT_ONCE) {
+                    nextScanNanos = nowNanos; // P52: the next batch follows as soon as this one is applied.
                     return Optional.of(new ElectLeaders(ElectionType.TRANSFER, away));
                 }
             }
@@ -101,7 +102,7 @@ final class LeaderBalance {
     }
 
     /** Who may take over leadership: since when it has been well, and under which epoch. */
-    private record Able(BrokerRef ref, boolean wellForLong, boolean slow) {}
+    private record Able(BrokerRef ref, boolean wellForLong, boolean slow, boolean nearlyFull) {}
 
     private Map<Integer, Able> able(MetadataImage image, long nowNanos) {
         var able = new HashMap<Integer, Able>();
@@ -117,7 +118,7 @@ final class LeaderBalance {
                 if (broker.duty() == Duty.ALL) {
                     able.put(
                             broker.id(),
-                            new Able(ref, nowNanos - since >= wellNanos && !nearlyFull.contains(ref), broker.isSlow()));
+                            new Able(ref, nowNanos - since >= wellNanos, broker.isSlow(), nearlyFull.contains(ref)));
                 }
             }
         }
@@ -127,7 +128,7 @@ final class LeaderBalance {
     }
 
     private static boolean isWellForLong(@Nullable Able one) {
-        return one != null && one.wellForLong();
+        return one != null && one.wellForLong() && !one.nearlyFull();
     }
 
     private static void sort(
@@ -142,8 +143,8 @@ final class LeaderBalance {
             p.isr().stream()
                     .map(able::get)
                     .filter(Objects::nonNull)
-                    .filter(one -> leader == null || !one.slow())
-                    .min(Comparator.comparing(Able::slow))
+                    .filter(one -> leader == null || (!one.slow() && !one.nearlyFull()))
+                    .min(Comparator.comparing(Able::nearlyFull).thenComparing(Able::slow))
                     .ifPresent(one -> away.add(PartitionToElect.transfer(topic.id(), p.partition(), one.ref())));
         } else if (p.leader() != preferred
                 && !p.leadership().chosen()

@@ -9,12 +9,15 @@ import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.Slowness;
+import io.varve.metadata.image.TopicsImage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -32,6 +35,8 @@ final class SlowNodePolicy {
     private final Map<BrokerRef, LatencyReport> reports = new HashMap<>();
     private final Map<Integer, Long> suspectedSince = new HashMap<>();
     private final Map<Integer, History> histories = new HashMap<>();
+    private final Set<Integer> hosts = new HashSet<>();
+    private TopicsImage scannedTopics = TopicsImage.EMPTY;
 
     /** What is remembered of a node that has a mark, or recently had one. */
     private static final class History {
@@ -70,8 +75,8 @@ final class SlowNodePolicy {
         }
         Map<Integer, LatencyReport> byNode = new TreeMap<>();
         reports.forEach((ref, report) -> byNode.put(ref.nodeId(), report));
-        var comparison =
-                new LatencyComparison(image, byNode, settings.threshold().toNanos());
+        var comparison = new LatencyComparison(
+                image, byNode, hosts(image.topics()), settings.threshold().toNanos());
         List<SetSlowness> changes = new ArrayList<>();
         confirmed(comparison.suspects(), nowNanos)
                 .forEach((node, slowness) ->
@@ -86,6 +91,16 @@ final class SlowNodePolicy {
             }
         }
         return changes;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Unchanged topics are the same object, and equals would scan them.
+    private Set<Integer> hosts(TopicsImage topics) {
+        if (topics != scannedTopics) {
+            scannedTopics = topics;
+            hosts.clear();
+            topics.all().forEach(topic -> topic.partitions().forEach(partition -> hosts.addAll(partition.replicas())));
+        }
+        return hosts;
     }
 
     /** All suspects are marked together, or leaderships would move from one to the next. */

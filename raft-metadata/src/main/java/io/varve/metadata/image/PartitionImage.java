@@ -104,6 +104,15 @@ public record PartitionImage(
         return assignment.move();
     }
 
+    /**
+     * Returns the replicas that a reassignment needs in the ISR: those that it adds. If it has not ended although they have all joined, it lacks
+     * min ISR members, and also needs those that it keeps (P43).
+     */
+    public List<Integer> neededByMove() {
+        return move().map(move -> isr().containsAll(move.added()) ? move.to() : move.added())
+                .orElse(List.of());
+    }
+
     public List<Integer> isr() {
         return inSync.isr();
     }

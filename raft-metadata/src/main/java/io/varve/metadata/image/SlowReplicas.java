@@ -2,6 +2,7 @@
 package io.varve.metadata.image;
 
 import io.varve.metadata.image.BrokerImage.Duty;
+import java.util.stream.Stream;
 
 /** Tells from the metadata which replicas their leaders keep out of the ISR because they are slow (P53). */
 public final class SlowReplicas {
@@ -13,17 +14,30 @@ public final class SlowReplicas {
                 .isPresent();
     }
 
-    /** Returns whether the replica is out of the ISR on purpose, so that nothing should wait for it to join. */
+    /** Returns whether the replica is out of the ISR on purpose. */
     public static boolean isExcluded(MetadataImage image, PartitionImage partition, int node) {
-        return isSlow(image, node) && partition.outOfSync().contains(node) && canSpareSlowReplicas(image, partition);
+        return isDispensable(image, partition, node) && canSpareSlowReplicas(image, partition);
     }
 
-    public static boolean canSpareSlowReplicas(MetadataImage image, PartitionImage partition) {
-        long dependable = partition.isr().stream()
+    /** Returns whether a slow replica is out of an ISR that keeps its minimum without it. Nothing should wait for it, as it may never join. */
+    public static boolean isDispensable(MetadataImage image, PartitionImage partition, int node) {
+        return isSlow(image, node)
+                && partition.outOfSync().contains(node)
+                && !partition.neededByMove().contains(node)
+                && undrainedMembers(image, partition).count() >= partition.effectiveMinIsr();
+    }
+
+    private static Stream<BrokerImage> undrainedMembers(MetadataImage image, PartitionImage partition) {
+        return partition.isr().stream()
                 .flatMap(node -> image.broker(node).stream())
-                .filter(broker -> !broker.isSlow() && broker.duty() != Duty.FOLLOW)
+                .filter(broker -> broker.duty() != Duty.FOLLOW);
+    }
+
+    private static boolean canSpareSlowReplicas(MetadataImage image, PartitionImage partition) {
+        long dependable = undrainedMembers(image, partition)
+                .filter(broker -> !broker.isSlow())
                 .count();
-        return partition.move().isEmpty() && dependable >= Math.max(2, partition.effectiveMinIsr());
+        return dependable >= Math.max(2, partition.effectiveMinIsr());
     }
 
     /** Returns whether an ISR would fall below its minimum without this node, unless a slow replica joins it first (P54). */

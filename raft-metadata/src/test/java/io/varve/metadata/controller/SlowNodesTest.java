@@ -8,10 +8,12 @@ import io.varve.metadata.LatencyReport;
 import io.varve.metadata.LatencyReport.Quantiles;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.AlterPartition;
+import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.ElectionType;
 import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.command.CommandBody.PartitionToElect;
+import io.varve.metadata.command.CommandBody.PartitionToMove;
 import io.varve.metadata.command.CommandBody.SetSlowness;
 import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.MetadataCommand;
@@ -22,6 +24,7 @@ import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.RecordCodec;
+import io.varve.metadata.image.SlowReplicas;
 import io.varve.metadata.image.Slowness;
 import io.varve.metadata.image.Slowness.Cause;
 import io.varve.metadata.machine.World;
@@ -38,6 +41,8 @@ import org.junit.jupiter.api.Test;
 class SlowNodesTest extends ControllerOverLog {
     private static final List<Integer> NODES = List.of(1, 2, 3);
 
+    private List<Integer> reporting = NODES;
+    private int nearlyFullNode;
     private long[] diskMillis = {1, 1, 1};
     private ToLongBiFunction<Integer, Integer> linkMillis = (from, to) -> 1;
     private IntToLongFunction loopMillis = node -> 0;
@@ -61,14 +66,14 @@ class SlowNodesTest extends ControllerOverLog {
     /** Returns the nodes that are marked after this time. */
     private List<Integer> after(int seconds) {
         for (long end = now + seconds * 1000 * MS; now < end; pass(1)) {
-            for (int node : NODES) {
+            for (int node : reporting) {
                 var links = NODES.stream()
                         .filter(to -> to != node)
                         .map(to -> new LatencyReport.Link(to, steady(linkMillis.applyAsLong(node, to))))
                         .toList();
                 var report = new LatencyReport(steady(diskMillis[node - 1]), loopMillis.applyAsLong(node) * MS, links);
                 heartbeat(new BrokerHeartbeat(ref(node), image.index(), false, false)
-                        .withMeasurements(false, Optional.of(report)));
+                        .withMeasurements(node == nearlyFullNode, Optional.of(report)));
             }
         }
         return NODES.stream().filter(node -> broker(node).isSlow()).toList();
@@ -237,5 +242,87 @@ class SlowNodesTest extends ControllerOverLog {
                     .isEqualTo(new CommandCodec.Decoded.Understood(command));
             assertThat(RecordCodec.decode(RecordCodec.encode(record))).isEqualTo(record);
         }
+    }
+
+    @Test
+    void shouldKeepALinkMarkWhileAHealthyNodeIsAway() {
+        linkMillis = (from, to) -> from == 2 || to == 2 ? 150 : 1;
+        after(5);
+
+        reporting = List.of(1, 2);
+        assertThat(after(60)).containsExactly(2);
+
+        linkMillis = (from, to) -> 1;
+        assertThat(after(20)).isEmpty();
+    }
+
+    @Test
+    void shouldKeepDiskMarksWhileTheOnlyFastNodeIsAway() {
+        disks(150, 150, 1).after(5);
+
+        reporting = List.of(1, 2);
+
+        assertThat(after(60)).containsExactly(1, 2);
+    }
+
+    @Test
+    void shouldNotCompareBusyDisksWithThoseOfNodesWithoutReplicas() {
+        image = world.atLevel(1).nodes(5).atLevel(FeatureRange.SLOW_NODES).image();
+        lead(2);
+        reporting = List.of(1, 2, 3, 4, 5);
+
+        assertThat(disks(150, 150, 150, 1, 1).after(10)).isEmpty();
+        assertThat(disks(900, 150, 150, 1, 1).after(10)).containsExactly(1);
+    }
+
+    @Test
+    void shouldNotMoveLeadershipOntoANearlyFullDisk() {
+        nearlyFullNode = 3;
+        disks(150, 150, 1).after(5);
+        assertThat(partition().leader()).isEqualTo(1);
+
+        nearlyFullNode = 0;
+        after(2);
+        assertThat(partition().leader()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldMoveTheNextBatchOfLeadershipsWithoutAPause() {
+        for (int i = 0; i < LeaderBalance.MOST_AT_ONCE; i++) {
+            world.create("t" + i, NODES, Map.of());
+        }
+        world.apply(new SetSlowness(ref(1), Optional.of(new Slowness(Cause.DISK, 2, 1, 0))));
+        var balance = new LeaderBalance(SESSION);
+
+        world.apply(balance.decide(world.image(), 0).orElseThrow());
+
+        assertThat(balance.decide(world.image(), 0).orElseThrow().partitions()).hasSize(1);
+    }
+
+    @Test
+    void shouldNeedASlowReplicaOnlyForAReassignmentThatCannotEndWithoutIt() {
+        disks(1, 1, 150).after(5);
+        isr(1, 2);
+
+        assertThat(neededToMoveTo(1, 2, 4)).containsExactly(4);
+        assertThat(neededToMoveTo(1, 3, 4)).containsExactly(4);
+        assertThat(neededToMoveTo(3)).containsExactly(3);
+    }
+
+    private List<Integer> neededToMoveTo(Integer... nodes) {
+        execute(new AlterReassignments(List.of(new PartitionToMove(World.uuid("t"), 0, List.of(nodes), 0))));
+        return partition().neededByMove();
+    }
+
+    @Test
+    void shouldAwaitASlowReplicaOnlyWhenTheMinimumNeedsIt() {
+        world.create("pair", List.of(1, 3), Map.of("min.insync.replicas", "1"));
+        world.apply(new SetSlowness(ref(3), Optional.of(new Slowness(Cause.DISK, 2, 1, 0))));
+        var full = world.image().partition(World.uuid("pair"), 0).orElseThrow();
+        var alone = full.next(new PartitionImage.InSync(List.of(1), List.of(), List.of()), full.leadership());
+        assertThat(SlowReplicas.isDispensable(world.image(), alone, 3)).isTrue();
+
+        world.apply(new CommandBody.SetBrokerDuty(1, Duty.FOLLOW));
+        assertThat(SlowReplicas.isDispensable(world.image(), alone, 3)).isFalse();
     }
 }

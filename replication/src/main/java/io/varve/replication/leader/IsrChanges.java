@@ -46,7 +46,7 @@ final class IsrChanges {
         this.followers = followers;
         this.trims = trims;
         this.durability = durability;
-        this.assist = new JoinAssist(epoch.acks, nowNanos);
+        this.assist = new JoinAssist(epoch.acks, epoch.bounds.lagNanosMax(), nowNanos);
         this.state = state;
         this.counted = state.isr();
         this.quietUntilNanos = nowNanos;
@@ -133,7 +133,7 @@ final class IsrChanges {
     private void assistJoin(long nowNanos) { // P19
         for (FollowerSession follower : followers.all()) {
             if (!state.isr().contains(follower.node)
-                    && JoinAssist.keepsUp(follower, nowNanos)
+                    && assist.keepsUp(follower, slow.recalls(follower.node), nowNanos)
                     && isAdmissible(follower, nowNanos)) {
                 assist.offer(follower.node, slow.recalls(follower.node), nowNanos);
                 return;

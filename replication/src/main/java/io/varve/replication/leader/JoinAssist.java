@@ -14,26 +14,31 @@ final class JoinAssist {
     private static final long RETRY_NANOS = 10_000_000_000L;
 
     private final AckTracker acks;
+    private final long lagNanosMax;
+    private long waitNanos;
     private int candidate = NONE;
     private boolean waiting;
     private long sinceNanos; // when the candidate was chosen, or when the wait for it began
     private long retryAtNanos;
 
-    JoinAssist(AckTracker acks, long nowNanos) {
+    JoinAssist(AckTracker acks, long lagNanosMax, long nowNanos) {
         this.acks = acks;
+        this.lagNanosMax = lagNanosMax;
         this.retryAtNanos = nowNanos;
     }
 
-    static boolean keepsUp(FollowerSession follower, long nowNanos) {
-        return nowNanos - follower.pace.lastCaughtUpNanos() < NEAR_NANOS;
+    boolean keepsUp(FollowerSession follower, boolean urgent, long nowNanos) {
+        return nowNanos - follower.pace.lastCaughtUpNanos() < (urgent ? lagNanosMax : NEAR_NANOS);
     }
 
     /**
      * Notes a follower that keeps up, and lacks nothing but the latest records to join.
      *
-     * @param urgent whether to wait for it at once, instead of first giving it time to join unaided
+     * @param urgent whether to wait for it at once, and for as long as for an ISR member (P54)
      */
     void offer(int node, boolean urgent, long nowNanos) {
+        boolean awaitsAnother = waiting && candidate != node;
+        waitNanos = urgent && !awaitsAnother ? lagNanosMax : WAIT_NANOS;
         if (waiting) {
             return;
         }
@@ -48,14 +53,15 @@ final class JoinAssist {
         }
     }
 
-    /** Notes that there is no such follower. */
+    /** Notes that there is no such follower, so that a running wait is no longer urgent. */
     void withdraw() {
+        waitNanos = WAIT_NANOS;
         candidate = NONE;
     }
 
     /** Ends a wait that takes too long, which may advance the high watermark. */
     void expire(long nowNanos) {
-        if (waiting && nowNanos - sinceNanos >= WAIT_NANOS) {
+        if (waiting && nowNanos - sinceNanos >= waitNanos) {
             retryAtNanos = nowNanos + RETRY_NANOS;
             end();
         }

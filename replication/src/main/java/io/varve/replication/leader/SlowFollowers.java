@@ -19,9 +19,13 @@ record SlowFollowers(List<Integer> nodes, boolean canBeSpared, boolean hasDraine
         long dependable = state.isr().stream()
                 .filter(node -> !members.isSlow(node) && !members.isDrained(node))
                 .count();
-        // A leader without a follower has no successor, and a reassignment ends only when its replicas are in sync.
-        boolean canBeSpared =
-                dependable >= Math.max(2, state.minIsr()) && !state.assignment().moving();
+        // A leader without a follower has no successor.
+        boolean canBeSpared = dependable >= Math.max(2, state.minIsr());
+        if (canBeSpared) {
+            slow = slow.stream()
+                    .filter(node -> !state.assignment().neededByMove().contains(node))
+                    .toList();
+        }
         return new SlowFollowers(slow, canBeSpared, state.isr().stream().anyMatch(members::isDrained));
     }
 

@@ -28,16 +28,18 @@ public record PartitionState(
      * @param replicas node ids, the preferred leader first
      * @param added those among them that a move adds (P43)
      * @param bytesPerSecond how fast these get what they lack, over all partitions that the leader leads; 0 for no limit
-     * @param moving whether a reassignment is in progress, which may also only remove replicas
+     * @param neededByMove those that a reassignment needs in the ISR, even if they are slow (P53)
      */
-    public record Assignment(List<Integer> replicas, List<Integer> added, long bytesPerSecond, boolean moving) {
+    public record Assignment(
+            List<Integer> replicas, List<Integer> added, long bytesPerSecond, List<Integer> neededByMove) {
         public Assignment {
             replicas = List.copyOf(replicas);
             added = List.copyOf(added);
+            neededByMove = List.copyOf(neededByMove);
         }
 
         public Assignment(List<Integer> replicas, List<Integer> added, long bytesPerSecond) {
-            this(replicas, added, bytesPerSecond, !added.isEmpty());
+            this(replicas, added, bytesPerSecond, added);
         }
     }
 

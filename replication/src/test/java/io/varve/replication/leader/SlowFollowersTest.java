@@ -118,4 +118,46 @@ class SlowFollowersTest {
         assertThat(stage.leader.highWatermark()).isEqualTo(71);
         assertThat(stage.proposals).isEmpty();
     }
+
+    /** Node 3 is recalled when it is 3 s behind, and the high watermark has waited for it for 2 s. */
+    private void recallFromFarBehind() {
+        beginTrailing();
+        stage.passAlive(3 * SECOND, 2, 3);
+        stage.nodes.drained.add(2);
+        stage.membersChanged().appendDurably(1).ack(2, 51).passAlive(2 * SECOND, 2, 3);
+        assertThat(stage.leader.highWatermark()).isEqualTo(50);
+    }
+
+    @Test
+    void shouldRecallAFollowerWhoseFlushesTakeSeconds() {
+        recallFromFarBehind();
+
+        assertThat(stage.ack(3, 50).lastProposed()).containsExactly(1, 2, 3);
+    }
+
+    @Test
+    void shouldStopWaitingForARecalledFollowerThatIsFenced() {
+        recallFromFarBehind();
+
+        stage.nodes.ineligible.add(3);
+        stage.membersChanged().pass(MILLIS);
+
+        assertThat(stage.leader.highWatermark()).isEqualTo(51);
+    }
+
+    @Test
+    void shouldStopWaitingForARecalledFollowerAtTheLagLimit() {
+        recallFromFarBehind();
+
+        stage.passAlive(6 * SECOND, 2, 3);
+
+        assertThat(stage.leader.highWatermark()).isEqualTo(51);
+    }
+
+    @Test
+    void shouldKeepASlowFollowerOutOfAReassignmentThatDoesNotNeedIt() {
+        begin(List.of(1, 2), 2, 3);
+
+        assertThat(stage.adds(2, 0).proposals).isEmpty();
+    }
 }

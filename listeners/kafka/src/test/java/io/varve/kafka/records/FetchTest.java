@@ -100,6 +100,7 @@ class FetchTest {
 
     @Test
     void shouldServeItsOwnRackAsAFollowerAndNameTheLeaderForWhatItLacks() throws IOException { // P55
+        setup.selector = ReplicaSelector.RACK;
         start();
         node.fill(0, 2, 1_000);
         node.image.rack(1, "a", FeatureRange.FOLLOWER_READS);
