@@ -5,6 +5,8 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.Message;
 import io.varve.metadata.access.AclEntry;
+import io.varve.proto.v1.RedriveRequest;
+import io.varve.proto.v1.Resource;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -55,6 +57,10 @@ public final class AuditLog {
                 resources.add(AclText.of(resource) + ":" + AclText.shortened(name));
             }
         });
+        // A redrive authorizes this optional topic itself, so the field is not marked as a resource.
+        if (request instanceof RedriveRequest redrive && !redrive.getToTopic().isEmpty()) {
+            resources.add(AclText.of(Resource.RESOURCE_TOPIC) + ":" + AclText.shortened(redrive.getToTopic()));
+        }
         Map<String, Object> line = line("console-action", by);
         line.put("resources", resources);
         line.put("result", result);

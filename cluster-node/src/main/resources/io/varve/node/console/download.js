@@ -58,9 +58,9 @@ export class DownloadAll extends Component {
   }
 
   async collect(signal) {
-    const { query } = this.props;
+    const { query, position } = this.props;
     const from = (query.from ?? "newest") === "newest" ? "oldest" : query.from;
-    const search = await Search.open({ ...query, from, limit: PAGE_SIZES.at(-1) }, signal);
+    const search = await Search.open({ ...query, from, limit: PAGE_SIZES.at(-1) }, signal, position);
     const parts = [];
     let saved = 0;
     let size = 0;

@@ -6,6 +6,9 @@ import { sizeOf } from "./payload.js";
 
 /** The most that the node scans in one call. */
 export const READ_RECORDS = 5000;
+const READ_BYTES = { min: 16 << 10, max: 1 << 20 };
+/** A record may have a batch of its own, whose header the node reads too. */
+const BATCH_HEADER_BYTES = 61;
 /** The most that a list of records holds. */
 export const LIST_BYTES = 16 << 20;
 /** With the longest topic name, this many queries still fit in a request. */
@@ -30,6 +33,8 @@ export class Reader {
   scannedRecords = 0;
   scannedBytes = 0;
   throttledUntil = 0;
+  /** By partition, the average size of the records in its last read. */
+  recordBytes = new Map();
 
   /** Takes the query of the records page. */
   constructor({ topic, partition = "", key, keyContains, valueContains, headerContains, matchCase, committed }) {
@@ -59,11 +64,19 @@ export class Reader {
     return all.map((result) => ({ ...result, offset: Number(result.offset) }));
   }
 
+  /** The node reads this much of the log however few records it returns. The factor allows for uneven sizes. */
+  maxBytes(partition, records) {
+    const expected = records * ((this.recordBytes.get(partition) ?? 0) + BATCH_HEADER_BYTES);
+    return Math.min(READ_BYTES.max, READ_BYTES.min + Math.ceil(2 * expected));
+  }
+
   /** One call, after the wait that the user's quota requires. */
   async fetch(partition, offset, maxRecords, signal) {
     const { topic, key, filter, isolation } = this;
     if (this.throttledUntil > performance.now()) await sleep(this.throttledUntil - performance.now());
-    const answer = await call("Read", { topic, partition, offset, key, filter, isolation, maxRecords }, signal);
+    const limits = { maxRecords, maxBytes: this.maxBytes(partition, maxRecords) };
+    const answer = await call("Read", { topic, partition, offset, key, filter, isolation, ...limits }, signal);
+    if (answer.scannedRecords > 0) this.recordBytes.set(partition, answer.scannedBytes / answer.scannedRecords);
     this.throttledUntil = performance.now() + answer.throttleMs;
     this.scannedRecords += answer.scannedRecords;
     this.scannedBytes += answer.scannedBytes;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The page of a topic's records: a search or a live tail. The address holds the query, so that it can be shared.
 import { button, checkbox, menu, plural, withoutBlanks } from "./controls.js";
+import { warning } from "./dialog.js";
 import { DownloadAll, jsonLines, save } from "./download.js";
 import { bytes, count } from "./format.js";
 import { address, failure, field, form, link, quiet, state } from "./parts.js";
@@ -69,7 +70,7 @@ class SearchResults extends Component {
             "span",
             { class: "tools downloads" },
             downloadShown(query.topic, records),
-            (hasMore || records.length > 0) && h(DownloadAll, { query }),
+            (hasMore || records.length > 0) && h(DownloadAll, { query, position: search?.position }),
           ),
         ),
       recordList(records),
@@ -114,7 +115,7 @@ class LiveResults extends Component {
   }
 
   render({ query }, { isPaused, error }) {
-    const { records = [], errors = [], received = 0, skipped, reader } = this.tail ?? {};
+    const { records = [], errors = [], warnings = [], received = 0, skipped, reader } = this.tail ?? {};
     const pause = () => this.pause();
     const remedy = reader?.isFiltered
       ? "They were not searched; Search covers them."
@@ -136,6 +137,7 @@ class LiveResults extends Component {
         reader?.isFiltered && `${scanned(reader)}. `,
         skipped > 0 && state("warn", `Skipped ${plural(skipped, "offset")} to keep up. ${remedy}`),
       ),
+      h("div", { role: "status" }, [...warnings].map(warning)),
       // A record that the user turns to must not move away.
       recordList(records, { onFocusIn: pause, onMouseDown: pause }),
     ];

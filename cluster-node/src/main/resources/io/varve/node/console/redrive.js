@@ -1,20 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 // The action that redrives a queue's dead letters.
-import { call } from "./api.js";
+import { call, only } from "./api.js";
 import { change, columns, hinted, warning } from "./dialog.js";
 import { count, counted, parseTime, time } from "./format.js";
 import { field } from "./parts.js";
 import { h } from "./preact.js";
+import { Reader } from "./reader.js";
 
 const letters = (number) => counted(number, "dead letter");
+
+/** The current ends of the dead-letter topic. The preview and the redrive both stop there. */
+async function currentPositions(request) {
+  const { deadLetterTopic } = await call("Redrive", { ...request, dryRun: true, maxRecords: 1 });
+  const reader = new Reader({ topic: deadLetterTopic });
+  const ends = await reader.offsets(await reader.partitions(), { end: true });
+  return ends.map((end) => ({ partition: end.partition, endOffset: only([end]).offset }));
+}
 
 /** One call handles a limited number of dead letters. Closing the dialog stops after the current call. */
 async function redriveAll(request, task) {
   const total = { redriven: 0, produced: 0, gone: 0, skipped: 0 };
   let step;
   do {
+    const positions = step?.next ?? request.positions;
     try {
-      step = await (request.dryRun ? call : change)("Redrive", { ...request, positions: step?.next });
+      step = await (request.dryRun ? call : change)("Redrive", { ...request, positions });
     } catch (error) {
       if (step && !request.dryRun)
         error.message = `The redrive stopped after ${letters(total.redriven + total.produced)}: ${error.message}`;
@@ -47,6 +57,7 @@ export const redrive = ({ queue }) => ({
     const sinceMs = since.trim() ? Math.max(0, parseTime(since)) : 0;
     if (sinceMs > Date.now()) throw new Error(`"${since}" is in the future, because it is now ${time(Date.now())}.`);
     const request = { queue, sinceMs, toTopic: to.trim() };
+    request.positions = await currentPositions(request);
     const { redriven, produced, gone, skipped, deadLetterTopic } = await redriveAll({ ...request, dryRun: true }, task);
     const isBlocked = redriven + produced === 0;
     const content = [
@@ -60,8 +71,9 @@ export const redrive = ({ queue }) => ({
     return { request, content, isBlocked, confirm: isBlocked ? null : queue };
   },
   async run(_typed, { request }, task) {
-    const { redriven, produced, remaining } = await redriveAll(request, task);
+    const { redriven, produced, gone, remaining } = await redriveAll(request, task);
+    const skipped = gone > 0 ? ` Skipped ${letters(gone)} without an original record.` : "";
     const rest = remaining > 0 ? ` The redrive was stopped with ${count(remaining)} left to examine.` : "";
-    return { message: `Redrove ${letters(redriven + produced)}.${rest}` };
+    return { message: `Redrove ${letters(redriven + produced)}.${skipped}${rest}` };
   },
 });

@@ -7,11 +7,18 @@ export const PAGE_SIZES = [50, 200, 500];
 const FIRST_STEP = 20;
 /** A page ends after this much, so that a forgotten search does not read a whole topic. */
 const SCAN_BYTES = 1 << 30;
+/** The intended size of a backward step, which is lost if the search stops before its end. */
+const STEP_BYTES = 16 << 20;
+
+const startOf = ({ from, at = "" }) =>
+  from === "time" ? { timestampMs: Math.max(0, parseTime(at)) } : { beginning: true };
 
 /** What is left of a partition: the offsets from `start` to before `end`, and what was read and not shown. */
 class Cursor {
   records = [];
   step = FIRST_STEP;
+  /** The number of offsets that fit in `STEP_BYTES`, judging by the last backward step. */
+  maxStep = Infinity;
   /** Whether the last step found nothing. */
   hasMissed = false;
 
@@ -38,13 +45,13 @@ export class Search {
   found = [];
   foundBytes = 0;
 
-  static async open(query, signal) {
+  /** With the `position` of an earlier search, a relative time means the same moment as it did then. */
+  static async open(query, signal, position = startOf(query)) {
     const { from = "newest", at = "", limit } = query;
     const reader = new Reader(query);
     const pageSize = PAGE_SIZES.find((size) => size === Number(limit)) ?? PAGE_SIZES[0];
-    const search = Object.assign(new Search(), { reader, pageSize, isBackwards: from === "newest" });
+    const search = Object.assign(new Search(), { reader, position, pageSize, isBackwards: from === "newest" });
     const least = from === "offset" ? parseWhole("offset", at) : 0;
-    const position = from === "time" ? { timestampMs: Math.max(0, parseTime(at)) } : { beginning: true };
     const partitions = await reader.partitions(signal);
     const starts = await reader.offsets(partitions, position, signal);
     const ends = await reader.offsets(partitions, { end: true }, signal);
@@ -108,6 +115,7 @@ export class Search {
       // Records that do not match, and gaps that compaction has left, are crossed in longer steps.
       if (hasOverflowed) cursor.step = Math.max(kept, cursor.step >> 2);
       else if (2 * kept <= this.pageSize) cursor.step = Math.min((kept ? 2 : 4) * cursor.step, READ_RECORDS);
+      cursor.step = Math.min(cursor.step, cursor.maxStep);
     } catch (error) {
       if (signal?.aborted) return;
       if (isDenied(error) || error.reason === "ERROR_REASON_INVALID_REQUEST") throw error;
@@ -138,6 +146,7 @@ export class Search {
   /** As `stepOn`. A log can only be read forwards, so this reads a whole range and keeps its last records. */
   async stepBack(cursor, signal) {
     const begin = Math.max(cursor.start, cursor.end - cursor.step);
+    const scannedBefore = this.reader.scannedBytes;
     let kept = [];
     let matches = 0;
     for (let offset = begin; offset < cursor.end; ) {
@@ -146,6 +155,10 @@ export class Search {
       matches += records.length;
       kept = this.share([...records.reverse(), ...kept]);
       offset = next;
+      const load = (this.reader.scannedBytes - scannedBefore) / STEP_BYTES;
+      cursor.maxStep = Math.ceil((offset - begin) / load);
+      // These records are much larger than the newer ones, so a shorter step replaces this one.
+      if (load > 2 && offset < cursor.end) return false;
     }
     cursor.records = kept;
     cursor.end = matches > kept.length ? Number(kept.at(-1).offset) : begin;

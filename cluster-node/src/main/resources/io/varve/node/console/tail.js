@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Follows the ends of a topic's partitions in rounds. Each round has a budget, and a tail that exceeds it skips ahead.
+import { call } from "./api.js";
 import { sum } from "./format.js";
 import { fitting, isDenied, LIST_BYTES, Reader, sleep } from "./reader.js";
 
@@ -10,6 +11,11 @@ const ROUND_BUDGET = { records: KEPT_RECORDS, bytes: 4 << 20, scannedBytes: 128 
 /** Time counts only once a partition has scanned this much, so that a slow connection alone skips nothing. */
 const UNTIMED_BYTES = 512 << 10;
 const ROUNDS_PER_DISCOVERY = 10;
+const WARNINGS = {
+  late: "A partition was unavailable when the tail started, so its first new records may be missing. Search covers them.",
+  recreated: "The topic was deleted and created again, so the tail restarted at the beginning of the new topic.",
+  corrupt: "The skipped offsets include a corrupt batch, and any records that were read together with it.",
+};
 
 export class Tail {
   /**
@@ -24,6 +30,8 @@ export class Tail {
   skipped = 0;
   /** The errors of the last round. */
   errors = [];
+  /** The `WARNINGS` that have applied so far. */
+  warnings = new Set();
   /** Whether the ends are known, so that every later record is either read or counted as skipped. */
   hasStarted = false;
 
@@ -50,9 +58,17 @@ export class Tail {
     }
   }
 
-  /** A partition that is added later is read from its beginning. */
+  /** A partition that is added or recreated later is read from its beginning. */
   async discover(signal) {
-    for (const partition of await this.reader.partitions(signal)) {
+    const { metadata } = await call("GetMetadata", { topics: [this.reader.topic] }, signal);
+    const partitions = await this.reader.partitions(signal);
+    const topicId = metadata.topics[0].topicId || this.topicId;
+    if (this.topicId && topicId !== this.topicId) {
+      const warnings = new Set([WARNINGS.recreated]);
+      Object.assign(this, { cursors: new Map(), records: [], received: 0, skipped: 0, warnings });
+    }
+    this.topicId = topicId;
+    for (const partition of partitions) {
       if (!this.cursors.has(partition))
         this.cursors.set(partition, { partition, start: this.hasStarted ? 0 : Infinity, reach: Infinity });
     }
@@ -63,14 +79,16 @@ export class Tail {
     const behind = [];
     const ends = await this.reader.offsets([...this.cursors.keys()], { end: true }, signal);
     for (const { partition, offset, error } of ends) {
+      const cursor = this.cursors.get(partition);
       if (error) {
+        cursor.hasFailed = true;
         errors.push(error);
         continue;
       }
       // On an idle topic, nothing else would reveal a missing permission or an invalid filter.
       if (!this.hasStarted) await this.reader.fetch(partition, offset, 1, signal);
       this.hasStarted = true;
-      const cursor = this.cursors.get(partition);
+      if (cursor.hasFailed && cursor.start === Infinity && offset > 0) this.warnings.add(WARNINGS.late);
       cursor.start = Math.min(cursor.start, offset);
       if (cursor.start < offset) behind.push({ ...cursor, end: offset });
     }
@@ -104,6 +122,19 @@ export class Tail {
     this.records = fitting([...fresh, ...this.records], KEPT_RECORDS, LIST_BYTES);
   }
 
+  /** As `Reader.read`, but passes a corrupt batch, or the whole range if the node does not know where the batch ends. */
+  async read(partition, start, end, signal) {
+    try {
+      return await this.reader.read(partition, start, end, signal);
+    } catch (error) {
+      if (error.reason !== "ERROR_REASON_CORRUPT_MESSAGE") throw error;
+      this.warnings.add(WARNINGS.corrupt);
+      const batchEnd = Number(error.metadata.batchEndOffset);
+      const next = batchEnd > start ? batchEnd : end;
+      return { records: [], next, deleted: next - start };
+    }
+  }
+
   async catchUp({ partition, start, end, reach }, share, signal) {
     const { reader } = this;
     const begin = Math.max(start, end - (reader.isFiltered ? reach : Math.min(reach, share("records"))));
@@ -115,7 +146,7 @@ export class Tail {
     let kept = [];
     let offset = begin;
     while (offset < end && load() < 1) {
-      const { records, next, deleted } = await reader.read(partition, offset, end, signal);
+      const { records, next, deleted } = await this.read(partition, offset, end, signal);
       used.records += records.length;
       used.bytes += sum(records.map((record) => record.size));
       used.scannedBytes = reader.scannedBytes - scannedBefore;

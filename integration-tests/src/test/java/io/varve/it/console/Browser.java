@@ -129,6 +129,17 @@ public final class Browser implements AutoCloseable {
         return this;
     }
 
+    /** Moves the mouse to the centre of an element, and clicks there. */
+    void clickCentre(String selector) {
+        String box =
+                "const it = document.querySelector(arguments[0]); it.scrollIntoView(); const box = it.getBoundingClientRect();";
+        double x = Double.parseDouble(script(box + "return box.x + box.width / 2", selector));
+        double y = Double.parseDouble(script(box + "return box.y + box.height / 2", selector));
+        for (String type : List.of("mouseMoved", "mousePressed", "mouseReleased")) {
+            cdp("Input.dispatchMouseEvent", Map.of("type", type, "x", x, "y", y, "button", "left", "clickCount", 1));
+        }
+    }
+
     /** Replaces the text of the field that has the focus. */
     public Browser retype(String text) {
         new Actions(driver)

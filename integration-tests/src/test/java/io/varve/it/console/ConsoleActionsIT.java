@@ -77,9 +77,11 @@ class ConsoleActionsIT {
         browser.looksRight("configure-topic");
         browser.click("Apply").sees("The name does not match");
         browser.type("orders").click("Apply").sees("Changed 1 config", "retention.bytes 1610612736");
-        browser.click("Add partitions").type("2\torders").click("Add").sees("now has 2 partitions", "orders:1");
+        browser.click("Add partitions").type("2\torders").looksRight("add-partitions");
+        browser.click("Add").sees("now has 2 partitions", "orders:1");
         browser.looksRight("topic-actions");
-        browser.click("Delete topic").type("orders").click("Delete").sees("Deleted topic orders", "Create topic");
+        browser.click("Delete topic").type("orders").looksRight("delete-topic");
+        browser.click("Delete").sees("Deleted topic orders", "Create topic");
 
         open(2, "topics").press("Create topic").sees("More configs");
         browser.type("orders\t3").tabTo("retention.ms").type("1h\n").sees("Created topic orders", "orders:2");
@@ -122,6 +124,8 @@ class ConsoleActionsIT {
                 return import('/console/api.js').then(api => api.call('Read', {topic: 'events'})).then(read =>
                   read.records.map(it => [it.key, it.value ? atob(it.value) : typeof it.value, it.headers.map(h => h.value)]).join(' '))""")).isEqualTo("/wA=,{\"a\":\n1},YT3DvA== aw==,undefined,");
         auditedOnce("Append", "topic:events");
+        open(1, "topic?topic=events").sees("Throughput");
+        readsTheChartByKeyboardAndMouse("throughput-chart");
     }
 
     @Test
@@ -162,12 +166,14 @@ class ConsoleActionsIT {
         browser.type("b\t\tS").tabTo("at").type("-1\n").sees("bills:0 10 9 -1");
         browser.tabTo("at").retype("-3\n").sees("bills:0 10 7 -3");
         browser.type(MARKUP + "\n").sees("7 15 unassigned");
+        readsTheChartByKeyboardAndMouse("lag-chart");
         auditedOnce("ResetOffsets", "group:" + MARKUP);
     }
 
     @Test
-    void shouldRedriveDeadLetters() throws IOException {
+    void shouldListDeadLettersAndRedriveOnlyThePreviewedOnes() throws IOException {
         topic("mails");
+        topic("copies");
         client.admin().queues().create(NewQueue.of("mailers", "mails")).join();
         produce("mails", 1);
         try (var worker =
@@ -178,20 +184,26 @@ class ConsoleActionsIT {
                     .type("2999-01-01")
                     .click("Preview")
                     .sees("is in the future");
-            browser.click("since").retype("1h").click("Preview").sees("1 dead letter from dlq.mailers");
+            browser.click("since").retype("1h\tcopies").click("Preview").sees("1 dead letter from dlq.mailers");
             browser.looksRight("redrive");
+            produce("mails", 1);
+            worker.receive(1, WAIT).get(0).reject("late").join();
+            awaitDeadLetters(2);
             browser.type("mailers").click("Redrive").sees("Redrove 1 dead letter");
+            browser.click("Read again").sees("mails:0, offset 0 1 bounced record", "mails:0, offset 1 1 late record");
 
-            worker.receive(1, WAIT).get(0).reject("bounced").join();
-            open(2, "topic?topic=dlq.mailers")
-                    .until(
-                            "[...document.querySelectorAll('td:nth-child(7)')].reduce((n, it) => n + +it.innerText, 0) > 1");
-            open(2, "queue?queue=mailers").sees("Backlog 0");
+            worker.receive(1, WAIT).get(0).reject("again").join();
+            awaitDeadLetters(3);
+            open(2, "queue?queue=mailers").sees("Backlog 0", "again record");
+            client.admin()
+                    .deleteRecords(Map.of(TopicPartition.of("mails", 0), 1L))
+                    .join();
             browser.press("Redrive dead letters").type("\n").sees("1 dead letter from");
-            browser.type("mailers\n").sees("Redrove 1 dead letter");
+            browser.type("mailers\n").sees("Redrove 1 dead letter. Skipped 1 dead letter without an original record.");
             worker.receive(1, WAIT).get(0).ack().join();
         }
         auditedOnce("Redrive", "group:mailers");
+        assertThat(nodes.log(1)).containsPattern("console-action.*Redrive.*topic:copies");
     }
 
     @Test
@@ -296,6 +308,23 @@ class ConsoleActionsIT {
                 producer.sendSync(ProducerRecord.of(topic, "record"));
             }
         }
+    }
+
+    private static void readsTheChartByKeyboardAndMouse(String name) throws IOException {
+        String isNow = "document.querySelector('[role=slider]').ariaValueText.startsWith('now')";
+        browser.tabTo("").type(Keys.HOME.toString()).until("!" + isNow);
+        browser.type(Keys.END.toString()).until(isNow);
+        await().atMost(WAIT).until(() -> {
+            browser.clickCentre("[role=slider]"); // An update may move the chart away from the pointer.
+            return browser.script("return " + isNow).equals("false");
+        });
+        browser.looksRight(name);
+    }
+
+    private static void awaitDeadLetters(int count) {
+        browser.until(
+                "import('/console/search.js').then(it => it.Search.open({topic: 'dlq.mailers'})).then(it => it.left === "
+                        + count + ")");
     }
 
     private static void hasNoMarkup() {

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.Keys;
 
 /** The record browser and the replication map. The tests share one browser, which is slow to start. */
 @VarveCluster(brokers = 3)
@@ -81,6 +83,9 @@ class ConsoleRecordsIT {
                 .sees("1 record;");
         browser.click("partition 1, offset 0").sees("Record of t", "\"id\": 9007199254740993");
         browser.click("Hex").sees("000000 3c 69 6d 67");
+        browser.looksRight("record-linked");
+        browser.press("Browse from here").sees("1 record;");
+        browser.press("partition 1, offset 0").sees("Record of t");
         browser.open(nodes.http(1) + "#record?topic=t&partition=1&offset=1").sees("no record at offset 1");
 
         // A read that the node does not answer stands in for a long search.
@@ -110,6 +115,8 @@ class ConsoleRecordsIT {
         produce(nodes, 1, 1000);
         browser.sees("Received 3 records");
         browser.click("Resume").sees("Received 103 records", "number 999", "Skipped 900 offsets");
+        browser.click("Pause").sees("Paused");
+        browser.press("Resume").sees("● Live");
         browser.click("Expand").sees("Paused", "Collapse");
         browser.looksRight("tail");
 
@@ -127,6 +134,105 @@ class ConsoleRecordsIT {
         produce(nodes, 0, 3000);
         assertThat(browser.sees("Received 1 record", "value number 1999")).doesNotContain("Skipped", "aborted");
         browser.click("committed").click("Search").sees("2 records; no more results", "aborted");
+    }
+
+    @Test
+    void shouldSayWhenATailMissesRecords(VarveServer nodes) throws IOException {
+        create(nodes, NewTopic.of("t", 2));
+        produce(nodes, 1, 1);
+        browser.open(nodes.http(1) + "#records?topic=t&valueContains=number").sees("1 record;");
+        // Partition 1 has no leader at first, and its offsets 1 and 2 are a corrupt batch.
+        browser.script("""
+                const real = window.realFetch = fetch;
+                window.fetch = async (url, request) => {
+                  const { partition, offset } = JSON.parse(request.body);
+                  if (partition === 1 && offset < 3)
+                    return Response.json({ reason: 'ERROR_REASON_CORRUPT_MESSAGE', metadata: { batchEndOffset: '3' } }, { status: 400 });
+                  const response = await real(url, request);
+                  if (window.hasLeader || !url.endsWith('/ListOffsets')) return response;
+                  const { results } = await response.json();
+                  results.find(it => it.partition === 1).error = { message: 'no leader' };
+                  return Response.json({ results });
+                }""");
+        browser.click("Live tail").sees("Retrying", "no leader");
+        browser.script("window.hasLeader = true");
+        browser.sees("● Live", "A partition was unavailable");
+        produce(nodes, 1, 5);
+        browser.sees("Received 3 records", "Skipped 2 offsets", "a corrupt batch");
+        browser.looksRight("tail-warnings");
+
+        browser.click("Pause").script("window.fetch = realFetch");
+        nodes.client().admin().deleteTopic("t").join();
+        create(nodes, NewTopic.of("t", 2));
+        produce(nodes, 1, 10);
+        browser.click("Resume").sees("created again", "Received 10 records", "number 0");
+    }
+
+    @Test
+    void shouldFitTheReadsOfASearchToTheSizeOfTheRecords(VarveServer nodes) {
+        // In this log, 10,000 records of 1 MiB precede 100,000 of 100 bytes, and none matches.
+        String[] figures = browser.open(nodes.http(1) + "#topics").script("""
+                const real = fetch;
+                const reads = [];
+                window.fetch = async (url, request) => {
+                  const { queries, offset, maxRecords, maxBytes = 1 << 20 } = JSON.parse(request.body);
+                  if (queries) return Response.json({ results: [{ offset: queries[0].end ? 110000 : 0 }] });
+                  if (!url.endsWith('/Read')) return real(url, request);
+                  const size = offset < 10000 ? 1 << 20 : 100;
+                  const count = Math.min(maxRecords, Math.ceil(maxBytes / size));
+                  if (size === 100) reads.push(maxBytes);
+                  return Response.json({ records: [], nextOffset: offset + count, scannedRecords: count, scannedBytes: count * size });
+                };
+                return import('/console/search.js').then(async ({ Search }) => {
+                  const search = await Search.open({ topic: 't', partition: '0', key: 'k' });
+                  await search.page(() => {});
+                  return [reads[0], reads.length, Math.round(search.reader.scannedBytes / 2 ** 20), search.left].join();
+                })""").split(",");
+
+        assertThat(figures[0]).asInt().as("bytes of the first read").isLessThan(32 << 10);
+        assertThat(figures[1]).asInt().as("reads of small records").isLessThan(50);
+        assertThat(figures[2]).asInt().as("MiB scanned").isBetween(1024, 1060);
+        assertThat(figures[3]).asInt().as("offsets left").isBetween(8940, 9300);
+    }
+
+    @Test
+    void shouldCopyAndSaveWhatIsShown(VarveServer nodes, @TempDir Path directory) throws IOException {
+        create(nodes, NewTopic.of("t", 1));
+        long now = System.currentTimeMillis();
+        try (var producer =
+                nodes.client().producer(Serde.string(), Serde.string()).build()) {
+            producer.sendSync(ProducerRecord.<String, String>of("t", "grün").timestamp(now));
+        }
+        String line = """
+                {"topic":"t","partition":0,"offset":0,"timestampMs":%s,"key":null,"headers":[],"value":"grün"}
+                """.formatted(now);
+        browser.cdp("Browser.setDownloadBehavior", Map.of("behavior", "allow", "downloadPath", directory.toString()));
+        browser.cdp(
+                "Browser.grantPermissions",
+                Map.of("permissions", List.of("clipboardReadWrite", "clipboardSanitizedWrite")));
+
+        for (Function<String, Browser> use : List.<Function<String, Browser>>of(browser::click, browser::press)) {
+            browser.open("about:blank")
+                    .open(nodes.http(1) + "#records?topic=t&from=time&at=-1h")
+                    .sees("1 record;");
+            browser.script("const real = Date.now; Date.now = () => real() + 2 * 3600_000");
+            use.apply("Download shown");
+            takeDownload(directory.resolve("t.jsonl"), line);
+            use.apply("Download all matches").sees("Saved 1 record");
+            takeDownload(directory.resolve("t.jsonl"), line);
+            browser.looksRight("download");
+
+            use.apply("partition 0, offset 0").sees("Record of t", "grün");
+            use.apply("Download");
+            takeDownload(directory.resolve("t-0-0.jsonl"), line);
+            use.apply("Copy").sees("Copied.");
+            assertThat(browser.script("return navigator.clipboard.readText()")).isEqualTo("grün");
+            use.apply("Hex");
+            use.apply("Copy").sees("Copied as hexadecimal.");
+            assertThat(browser.script("return navigator.clipboard.readText()")).isEqualTo("67 72 c3 bc 6e");
+            use.apply("Save");
+            takeDownload(directory.resolve("t-0-0-value.bin"), "grün");
+        }
     }
 
     @Test
@@ -201,21 +307,23 @@ class ConsoleRecordsIT {
                 .isLessThan(2000);
         browser.looksRight("replication");
         browser.click("First").sees("1 to 50 of");
-        clickCentre("path.replica-lagging");
+        browser.clickCentre("path.replica-lagging");
         browser.sees("7,701 to 7,750");
+        browser.press("First").sees("1 to 50 of");
+        browser.click("Next problem").sees("7,701 to 7,750");
         browser.click("filter").type("TOPIC-2\t\tm").press("Filter").sees("Partitions 300");
+        browser.tabTo("filter")
+                .retype("topic-7")
+                .type("\t\t" + Keys.HOME)
+                .click("Filter")
+                .sees("Partitions 1,000");
     }
 
-    private void clickCentre(String selector) {
-        String box =
-                "const it = document.querySelector(arguments[0]); it.scrollIntoView(); const box = it.getBoundingClientRect();";
-        double x = Double.parseDouble(browser.script(box + "return box.x + box.width / 2", selector));
-        double y = Double.parseDouble(browser.script(box + "return box.y + box.height / 2", selector));
-        for (String type : List.of("mousePressed", "mouseReleased")) {
-            browser.cdp(
-                    "Input.dispatchMouseEvent",
-                    Map.of("type", type, "x", x, "y", y, "button", "left", "clickCount", 1));
-        }
+    /** Removes a download once it has this content. */
+    private static void takeDownload(Path file, String content) throws IOException {
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(file).content(UTF_8).isEqualTo(content));
+        Files.delete(file);
     }
 
     /** The first records of partition 0 as the API returns them, without the page's decoding. */
