@@ -12,6 +12,7 @@ import io.varve.client.NewTopic;
 import io.varve.client.OffsetAndMetadata;
 import io.varve.client.ProducerRecord;
 import io.varve.client.Serde;
+import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
@@ -140,7 +141,8 @@ class ConsoleActionsIT {
                         .bootstrap(nodes.bootstrap())
                         .clientId("<b>client</b>")
                         .build();
-                var member = named.consumer().group(MARKUP).build()) {
+                var member =
+                        named.consumer().group(MARKUP).startFrom(Start.EARLIEST).build()) {
             topic("silent");
             member.subscribe(List.of("silent"));
             await().atMost(WAIT)
