@@ -30,7 +30,7 @@ public final class Browser implements AutoCloseable {
     /** Another site's name, which this browser resolves to loopback. */
     static final String REBOUND_HOST = "rebound.test";
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private final ChromeDriver driver;
 
@@ -49,7 +49,7 @@ public final class Browser implements AutoCloseable {
             options.addArguments("--no-sandbox"); // else it does not start
         }
         options.setAcceptInsecureCerts(true); // of a test's own authority
-        options.setScriptTimeout(PATIENCE);
+        options.setScriptTimeout(TIMEOUT);
         driver = new ChromeDriver(
                 new ChromeDriverService.Builder()
                         .usingDriverExecutable(new File(Commands.assumed("chromedriver")))
@@ -65,7 +65,7 @@ public final class Browser implements AutoCloseable {
     /** Waits until the page shows all of these, and returns its text with single spaces. */
     public String sees(String... texts) {
         AtomicReference<String> page = new AtomicReference<>("");
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(100))
                 .untilAsserted(() -> {
@@ -78,7 +78,7 @@ public final class Browser implements AutoCloseable {
     /** Waits until an expression of JavaScript is true. */
     public void until(String condition) {
         await(condition)
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(500))
                 .until(() -> script("return " + condition).equals("true"));
     }
@@ -99,7 +99,7 @@ public final class Browser implements AutoCloseable {
     public Browser tabTo(String name) {
         sees("Varve");
         await("the focus on " + name)
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> focused().equals(name) || type("\t").focused().equals(name));
         return this;
@@ -116,7 +116,7 @@ public final class Browser implements AutoCloseable {
                   .querySelectorAll('a, button, input, select, option, summary, textarea');
                 return [...all].find(it => (it.name || it.textContent) === arguments[0] && !it.disabled)""";
         await("a click on " + name)
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(50))
                 .ignoreExceptionsInstanceOf(WebDriverException.class) // An update moved or replaced the element.
                 .until(() -> {

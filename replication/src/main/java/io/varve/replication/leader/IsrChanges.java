@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which changes of the in-sync set the leader asks for, one at a time (P19-P23, P53). The set itself changes only by metadata of a higher partition epoch: no
- * answer commits a proposal, and none takes it back, for nobody can know whether it was applied. *Confined to the partition loop.*
+ * Decides which ISR changes the leader proposes, one at a time (P19-P23, P53). The ISR changes only through metadata with a higher partition epoch.
+ * A response neither commits nor withdraws a proposal, because the leader cannot know whether it was applied. *Confined to the partition loop.*
  */
 final class IsrChanges {
     private static final long REFUSED_PAUSE_NANOS = 100_000_000L;

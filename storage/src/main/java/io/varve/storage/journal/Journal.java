@@ -421,7 +421,7 @@ public final class Journal {
     private void startFreeing() {
         freeing = true;
         int count = full.size();
-        Map<LogId, Long> ends = new TreeMap<>(); // in one order, whatever the process
+        Map<LogId, Long> ends = new TreeMap<>(); // sorted, so that simulations are repeatable
         full.forEach(file -> file.addEndsTo(ends));
         JournalReclaimer reclaimer = new JournalReclaimer(logs, ends, failure -> freed(count, failure));
         // through the pool: this thread holds the lock, and a log's task may want it for a cut

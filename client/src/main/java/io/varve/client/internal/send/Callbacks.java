@@ -46,12 +46,12 @@ final class Callbacks {
     }
 
     /** Runs what was handed in, for a bounded time unless called from user code. */
-    void close(CompletableFuture<Void> senderEnded, Duration patience) {
+    void close(CompletableFuture<Void> senderEnded, Duration timeout) {
         // After an earlier shutdown, the sender would run its last callbacks itself, on the event loop.
         var unused = senderEnded.thenRun(executor::shutdown);
         if (!isCurrentThread()) {
             try {
-                executor.awaitTermination(patience.toNanos(), TimeUnit.NANOSECONDS);
+                executor.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

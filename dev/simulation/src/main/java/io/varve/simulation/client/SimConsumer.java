@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A program that reads one partition, from some place on, over and over. It carries its position, the epoch of the last
  * record before it and the highest leader epoch that it heard of, and takes nothing from a leader of a lower one (P32).
- * Now and then it asks for the latest offset, and begins anew somewhere. Every second consumer shares a rack with a node, and
+ * It occasionally asks for the latest offset, and seeks to another offset. Every second consumer shares a rack with a node, and
  * reads there from the leader's redirect until the first failure (P55, P56). <i>Confined to its machine.</i>
  */
 public final class SimConsumer {
