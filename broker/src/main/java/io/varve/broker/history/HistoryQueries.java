@@ -152,8 +152,7 @@ public record HistoryQueries(NodeHistory local, Supplier<MetadataImage> image, P
         if (node.id() == peers.self()) {
             return CompletableFuture.completedFuture(Optional.of(local.read(request)));
         }
-        // The request changes nothing, so it need not wait until the whole cluster has the level.
-        if (node.fenced() || node.features().max() < FeatureRange.HISTORY) {
+        if (node.fenced() || image.get().featureLevel() < FeatureRange.HISTORY) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return peers.call(node.id(), request, ReadSamplesResponse.class, TIMEOUT)

@@ -10,7 +10,6 @@ import io.varve.broker.fixture.TestPeers;
 import io.varve.broker.fixture.TestSecurity;
 import io.varve.broker.group.TopicLags;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.proto.internal.v1.ReadSamplesRequest;
@@ -109,20 +108,21 @@ class HistoryTest {
     }
 
     @Test
-    void shouldNameSilentNodesAndSendNothingToDeadOrOlderOnes() {
-        BrokerImage old = image.nodes(3, 5).node(4, true).get().broker(5).orElseThrow();
-        image.plus(new MetadataRecord.BrokerRecord(new BrokerImage(
-                5,
-                old.epoch(),
-                old.identity(),
-                old.endpoints(),
-                "",
-                new FeatureRange(1, FeatureRange.HISTORY - 1),
-                old.liveness(),
-                List.of())));
+    void shouldNameSilentNodesAndSendNothingToDeadOnes() {
+        image.nodes(3).node(4, true);
 
-        assertThat(nodes(0).getMissingNodesList()).containsExactly(3, 4, 5);
+        assertThat(nodes(0).getMissingNodesList()).containsExactly(3, 4);
         assertThat(peers.called).containsExactly(2, 3);
+    }
+
+    @Test
+    void shouldAskNoPeerUntilTheClusterHasTheFeatureLevel() {
+        image.plus(new MetadataRecord.FeatureRecord(FeatureRange.HISTORY - 1));
+        assertThat(nodes(0).getMissingNodesList()).containsExactly(2);
+        assertThat(peers.called).isEmpty();
+
+        image.plus(new MetadataRecord.FeatureRecord(FeatureRange.HISTORY));
+        assertThat(nodes(0).getMissingNodesList()).isEmpty();
     }
 
     @Test

@@ -37,7 +37,7 @@ public record FeatureRange(int min, int max) {
     /** A node whose software supports this level serves consumers as a follower, whatever the cluster's level is. */
     public static final int FOLLOWER_READS = 8;
 
-    /** A node whose software supports this level responds to requests for its history. */
+    /** From here on nodes ask each other for their history. */
     public static final int HISTORY = 8;
 
     /** What this software understands. */
