@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.node.config.MemoryConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.registration.BrokerEpochs;
 import io.varve.storage.DataDirectory;
@@ -51,7 +52,8 @@ final class DataDirectoryStep implements NodeStep {
             // Before any log is opened for writing (P29). A process that fails to get the lock took nothing away: the
             // one that has it took it long ago.
             stoppedCleanly = epochs.takeCleanStop();
-            directory = DataDirectory.open(files, path, DirectorySettings.of(io).withJournal(journalSettings()));
+            directory = DataDirectory.open(
+                    files, path, DirectorySettings.of(io).withJournal(journalSettings(config.memory())));
         } catch (LogException e) {
             throw StorageFailures.toStartFailure(path, e);
         } catch (IOException e) {
@@ -68,10 +70,10 @@ final class DataDirectoryStep implements NodeStep {
     }
 
     /** The batches that wait for their segments are mostly in the tail cache as well, and share its buffers. */
-    private JournalSettings journalSettings() {
+    static JournalSettings journalSettings(MemoryConfig memory) {
         JournalSettings defaults = JournalSettings.DEFAULT;
         return defaults.withWriteBehindBytes(
-                Math.min(config.memory().tailCacheBytes() / 2, defaults.fileBytes() * defaults.files() / 2));
+                Math.min(memory.tailCacheBytes() / 2, defaults.fileBytes() * defaults.files() / 2));
     }
 
     DataDirectory directory() {

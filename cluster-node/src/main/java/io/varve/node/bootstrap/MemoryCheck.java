@@ -39,12 +39,16 @@ final class MemoryCheck {
 
     static Optional<String> complaint(MemoryConfig memory, long direct) {
         long budgets = memory.chunkBudgetBytes() + memory.readBudgetBytes() + memory.tailCacheBytes();
-        return budgets <= direct
+        // A batch can wait for its segment after the tail cache has evicted it. The read cache adds nothing, because it
+        // borrows from the read budget.
+        long writeBehind = DataDirectoryStep.journalSettings(memory).writeBehindBytes();
+        return budgets + writeBehind <= direct
                 ? Optional.empty()
                 : Optional.of(
-                        ("chunk.budget.bytes, read.budget.bytes and tail.cache.bytes add up to %d MiB, but the node has %d MiB of direct memory"
-                                        + " and can run out of it: lower them, or raise -XX:MaxDirectMemorySize")
-                                .formatted(budgets >> 20, direct >> 20));
+                        ("chunk.budget.bytes, read.budget.bytes and tail.cache.bytes add up to %d MiB, and batches that"
+                                        + " wait for their segments take up to %d MiB more, but the node has %d MiB of direct memory"
+                                        + " and can run out of it: lower these settings, or raise -XX:MaxDirectMemorySize")
+                                .formatted(budgets >> 20, writeBehind >> 20, direct >> 20));
     }
 
     /** Unless it is set, as much as the heap. */

@@ -15,6 +15,16 @@ class MemoryCheckTest {
         assertThat(MemoryCheck.complaint(defaults, 128 << 20).orElseThrow()).contains("192 MiB", "128 MiB");
     }
 
+    @Test
+    void shouldCountTheBatchesThatWaitForTheirSegments() {
+        MemoryConfig defaults = new MemoryConfig(64 * MIB, 64 * MIB, 64 * MIB, 8 << 20, 64 * MIB);
+        assertThat(MemoryCheck.complaint(defaults, 224 * MIB)).isEmpty();
+        assertThat(MemoryCheck.complaint(defaults, 223 * MIB).orElseThrow()).contains("32 MiB more");
+
+        MemoryConfig largeCache = new MemoryConfig(64 * MIB, 64 * MIB, 1024 * MIB, 8 << 20, 64 * MIB);
+        assertThat(MemoryCheck.complaint(largeCache, 1200 * MIB).orElseThrow()).contains("256 MiB more");
+    }
+
     private static final long MIB = 1 << 20;
 
     @Test

@@ -63,7 +63,8 @@ class NodeSettingsReferenceTest {
             | List | A YAML list, or one string with commas between the elements, as in an environment variable. |
 
             `chunk.budget.bytes`, `read.budget.bytes` and `tail.cache.bytes` together must fit into the JVM's direct memory
-            (`-XX:MaxDirectMemorySize`). The node logs a warning at start-up if they do not.
+            (`-XX:MaxDirectMemorySize`), and leave room for batches that wait for their segments: half of `tail.cache.bytes`, up to
+            256 MiB. The node logs a warning at start-up if they do not.
             """;
 
     private static final String LISTENERS = """
