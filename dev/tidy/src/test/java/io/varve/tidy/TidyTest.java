@@ -78,6 +78,26 @@ class TidyTest {
                 .isEmpty();
     }
 
+    /** The training runs in the background, and cannot see that the ports of a stopped test node are reserved. */
+    @Test
+    void shouldKeepTheTrainingPortsBelowThoseOfTheTestKit() {
+        String script = "distribution/src/main/dist/lib/make-archives";
+        int endBlock = number(script, "(\\d+) \\+ RANDOM") + number(script, "RANDOM % (\\d+)");
+
+        assertThat(endBlock * number(script, "(\\d+) \\* block"))
+                .isLessThanOrEqualTo(
+                        number("testkit/src/main/java/io/varve/testkit/PortBlock.java", "FIRST = ([\\d_]+)"));
+    }
+
+    private static int number(String file, String pattern) {
+        MatchResult match = Pattern.compile(pattern)
+                .matcher(SourceTree.text(TREE.resolve(file)))
+                .results()
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(file + " has no match for " + pattern));
+        return Integer.parseInt(match.group(1).replace("_", ""));
+    }
+
     @Test
     void shouldNotSleepInTests() {
         assertThat(offenders(e -> e.kind() == Kind.SLEEP && e.file().toString().contains("/src/test/"), e -> ""))
