@@ -27,15 +27,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds what the gRPC connections of clients hold on a node, where gRPC offers no means for it.
+ * Closes and slows the gRPC connections of clients, where gRPC offers no means for it.
  *
  * <p>A stream that the node does not read still receives up to its flow-control window. When all streams together have more than {@link
- * #UNREAD_BYTES_MAX} of such data, the connections that have much of it are not read until their streams catch up. <i>Thread-safe.</i>
+ * #UNREAD_BYTES_MAX} of such data, the connections that have much of it are paused until their streams catch up.
+ *
+ * <p>A pause only slows a connection and does not bound that data, because Netty's HTTP/2 handler requests another read after each
+ * one. Suppressing those reads would also stop the client's heartbeats and pings. <i>Thread-safe.</i>
  */
 public final class GrpcConnections extends ServerTransportFilter {
     static final long UNREAD_BYTES_MAX = 32 << 20;
 
-    /** A connection with less is never paused, because a pause also stops its other calls. */
+    /** A connection with less is never paused, because a pause also slows its other calls. */
     private static final long CONNECTION_BYTES_FREE = 128 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(GrpcConnections.class);
