@@ -5,8 +5,11 @@ import static io.varve.storage.Batches.at;
 import static io.varve.storage.Batches.produced;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.record.BatchHeader;
+import io.varve.storage.directory.DirectoryDump;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -241,5 +244,52 @@ class WriteBehindTest {
         }
         append("e", "f");
         assertThat(deferredBytes()).isZero();
+    }
+
+    @Test
+    void shouldKeepTheDeferredBatchesOfADamagedLogAcrossRestarts() throws Exception {
+        append("a");
+        var unused = log(0).flush();
+        pool.drain();
+        directory.checkpoint();
+        append("b", "c");
+        LogId id = log(0).id();
+        files.flipBit(Directories.ROOT.resolve("logs/" + id + "/00000000000000000000.log"), 8 * 65);
+
+        crashAndRestart();
+        stage(1, "another log");
+        pool.drain();
+        crashAndRestart();
+
+        assertThat(directory.logs().get(id).damage()).isPresent();
+        assertThat(dumpedOffsets(id)).contains(1L, 2L);
+    }
+
+    @Test
+    void shouldWriteTheDeferredBatchesOfAFailedLogBeforeItIsSetAside() throws Exception {
+        append("a", "b", "c");
+        LogId id = log(0).id();
+        files.setCapacityBytes(files.usedBytes() + 80);
+        append("refused");
+        files.setCapacityBytes(Long.MAX_VALUE);
+
+        pool.directly(() -> {
+            directory.setAside(id);
+            return null;
+        });
+
+        assertThat(dumpedOffsets(id)).containsExactly(0L, 1L, 2L);
+    }
+
+    private List<Long> dumpedOffsets(LogId id) throws Exception {
+        Path logs = Directories.ROOT.resolve("logs");
+        String folder = files.list(logs).stream()
+                .filter(name -> name.startsWith(id.toString()))
+                .findFirst()
+                .orElseThrow();
+        List<Long> offsets = new ArrayList<>();
+        DirectoryDump.of(files, Directories.ROOT)
+                .read(id, logs.resolve(folder), batch -> offsets.add(BatchHeader.baseOffset(batch, 0)));
+        return offsets;
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.directory;
 
-import io.varve.record.BatchCheck;
 import io.varve.record.BatchHeader;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
@@ -90,6 +89,11 @@ public final class DirectoryDump {
         for (String segment : segments) {
             walk.segment(folder.resolve(segment));
         }
+        for (String name : files.list(folder)) {
+            if (name.endsWith(".salvaged")) {
+                walk.segment(folder.resolve(name));
+            }
+        }
         return walk.finish(checkpoints.getOrDefault(id, Checkpoint.NONE).recoveryPoint());
     }
 
@@ -138,14 +142,8 @@ public final class DirectoryDump {
                 if (piece.baseOffset() < nextOffset) {
                     continue;
                 }
-                ByteBuffer bytes = ByteBuffer.allocate(piece.sizeBytes());
-                try (StoreFile file = files.open(piece.file(), FileStore.Mode.READ)) {
-                    file.read(bytes, piece.position());
-                }
-                bytes.flip();
-                if (BatchCheck.check(bytes, 0, bytes.limit(), Integer.MAX_VALUE).isValid()
-                        && BatchHeader.crc(bytes, 0) == piece.crc()
-                        && BatchHeader.baseOffset(bytes, 0) == piece.baseOffset()) {
+                ByteBuffer bytes = piece.readIntact(files);
+                if (bytes != null) {
                     visit(bytes);
                 } else {
                     endsInDamage |= piece.proven();

@@ -113,7 +113,7 @@ public final class LogCheck {
                         "the progress of compaction cannot be read",
                         "the next compaction pass rewrites it");
             }
-        } else if (!segment && !index && !name.equals(DamageMark.NAME)) {
+        } else if (!segment && !index && !name.equals(DamageMark.NAME) && !name.endsWith(SegmentNames.SALVAGED)) {
             check.found(new Finding(
                     log.resolve(name),
                     Severity.NOTE,

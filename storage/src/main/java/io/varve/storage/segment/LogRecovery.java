@@ -128,6 +128,11 @@ final class LogRecovery {
     }
 
     private Recovered damagedBy(Damage damage, long logStart) {
+        try {
+            JournalSalvage.save(files, directory, home.journal().found(id));
+        } catch (IOException e) {
+            LOG.warn("log {}: could not copy its newest batches from the journal: {}", id, e.toString());
+        }
         long end = Math.max(logStart, damage.offset());
         return new Recovered(Segments.NONE, chain == null ? EpochChain.EMPTY : chain, logStart, end, logStart, damage);
     }

@@ -352,7 +352,7 @@ final class LogWriter implements Runnable, Journal.Turn {
 
     /** Of a log that is given up and whose files may be kept: as much as can be had. */
     void flushIfPossible() {
-        if (!state.health.isRunning()) {
+        if (!state.health.isRunning() && !SegmentWriter.canWriteDeferred(state)) {
             return;
         }
         try {

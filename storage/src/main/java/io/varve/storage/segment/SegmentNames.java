@@ -20,6 +20,8 @@ final class SegmentNames {
     static final String COMPACTING = ".compacting.tmp";
     /** A whole segment that is about to take the place of several. */
     static final String SWAP = ".swap";
+    /** The newest batches of a damaged log, copied from the journal. */
+    static final String SALVAGED = ".salvaged";
 
     private static final int DIGITS = 20;
     private static final String ZEROS = "0".repeat(DIGITS);

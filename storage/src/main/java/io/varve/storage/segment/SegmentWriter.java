@@ -65,6 +65,14 @@ final class SegmentWriter {
         }
     }
 
+    /** Returns whether the log has deferred batches and its directory is online, as after a full disk. */
+    static boolean canWriteDeferred(LogState state) {
+        Segment last = state.segments().last();
+        return last != null
+                && last.deferred().isCharged()
+                && state.home.failure().isEmpty();
+    }
+
     Segment segment() {
         return segment;
     }
