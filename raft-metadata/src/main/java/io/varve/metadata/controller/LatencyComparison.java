@@ -147,7 +147,7 @@ final class LatencyComparison {
                                 < recoveryLimit(node, Cause.LINK, baseline(link)));
     }
 
-    /** While an unmarked node is away, the slow disks or links may be the current baseline, so the one in the mark counts. */
+    /** While an unmarked node is away, the slow disks or links may be the current baseline, so the one in the mark is its upper limit. */
     private long recoveryLimit(int node, Cause cause, long currentBaselineNanos) {
         boolean lacksReport = image.brokers().values().stream()
                 .anyMatch(other -> !other.isSlow() && !reports.containsKey(other.id()));
@@ -155,7 +155,7 @@ final class LatencyComparison {
                 .liveness()
                 .slowness()
                 .filter(mark -> lacksReport && mark.cause() == cause)
-                .map(mark -> mark.baselineMicros() * 1000)
+                .map(mark -> Math.min(mark.baselineMicros() * 1000, currentBaselineNanos))
                 .orElse(currentBaselineNanos);
         return limit(baselineNanos) / 2;
     }

@@ -266,6 +266,19 @@ class SlowNodesTest extends ControllerOverLog {
     }
 
     @Test
+    void shouldKeepAMarkWhenTheOtherDisksHaveBecomeFasterAndOneIsAway() {
+        disks(900, 150, 150).after(5);
+
+        reporting = List.of(1, 2);
+        after(10);
+        disks(200, 1, 1);
+
+        for (int second = 0; second < 60; second++) {
+            assertThat(after(1)).containsExactly(1);
+        }
+    }
+
+    @Test
     void shouldNotCompareBusyDisksWithThoseOfNodesWithoutReplicas() {
         image = world.atLevel(1).nodes(5).atLevel(FeatureRange.SLOW_NODES).image();
         lead(2);

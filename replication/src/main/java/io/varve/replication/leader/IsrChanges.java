@@ -133,6 +133,8 @@ final class IsrChanges {
     private void assistJoin(long nowNanos) { // P19
         for (FollowerSession follower : followers.all()) {
             if (!state.isr().contains(follower.node)
+                    // A new leader assumes that every follower keeps up, until it has seen otherwise.
+                    && epoch.acks.countedEndOffset(follower.node) >= epoch.startOffset
                     && assist.keepsUp(follower, slow.recalls(follower.node), nowNanos)
                     && isAdmissible(follower, nowNanos)) {
                 assist.offer(follower.node, slow.recalls(follower.node), nowNanos);

@@ -6,8 +6,8 @@ import io.varve.replication.protocol.PartitionState;
 import java.util.List;
 
 /** Which followers of a partition are on slow nodes, and whether its ISR can do without them (P53, P54). <i>Immutable.</i> */
-record SlowFollowers(List<Integer> nodes, boolean canBeSpared, boolean hasDrainedMember) {
-    static final SlowFollowers NONE = new SlowFollowers(List.of(), false, false);
+record SlowFollowers(List<Integer> nodes, boolean canBeSpared, List<Integer> drainedMembers) {
+    static final SlowFollowers NONE = new SlowFollowers(List.of(), false, List.of());
 
     static SlowFollowers of(PartitionState state, NodeRegistry members) {
         List<Integer> slow = state.replicas().stream()
@@ -26,7 +26,10 @@ record SlowFollowers(List<Integer> nodes, boolean canBeSpared, boolean hasDraine
                     .filter(node -> !state.assignment().neededByMove().contains(node))
                     .toList();
         }
-        return new SlowFollowers(slow, canBeSpared, state.isr().stream().anyMatch(members::isDrained));
+        return new SlowFollowers(
+                slow,
+                canBeSpared,
+                state.isr().stream().filter(members::isDrained).toList());
     }
 
     boolean excludes(int node) {
@@ -35,6 +38,6 @@ record SlowFollowers(List<Integer> nodes, boolean canBeSpared, boolean hasDraine
 
     /** Returns whether the follower must replace a member that is about to stop, however slow it is. */
     boolean recalls(int node) {
-        return !canBeSpared && hasDrainedMember && nodes.contains(node);
+        return !canBeSpared && nodes.contains(node) && drainedMembers.stream().anyMatch(member -> member != node);
     }
 }

@@ -160,4 +160,29 @@ class SlowFollowersTest {
 
         assertThat(stage.adds(2, 0).proposals).isEmpty();
     }
+
+    @Test
+    void shouldNotWaitForARecalledFollowerThatANewLeaderHasNotSeenKeepUp() {
+        beginTrailing();
+        stage.passAlive(60 * SECOND, 2, 3);
+        stage.nodes.drained.add(2);
+
+        stage.lead(EPOCH + 1, List.of(1, 2), 2)
+                .streams(2, 50)
+                .streams(3, 49)
+                .appendDurably(1)
+                .ack(2, 51);
+
+        assertThat(stage.leader.highWatermark()).isEqualTo(51);
+    }
+
+    @Test
+    void shouldRemoveADrainedSlowFollowerThatStalls() {
+        stage.nodes.drained.add(3);
+        begin(List.of(1, 2, 3), 2, 2, 3);
+
+        stage.appendDurably(1).ack(2, 1).passAlive(2 * SECOND, 2, 3);
+
+        assertThat(stage.lastProposed()).containsExactly(1, 2);
+    }
 }
