@@ -14,6 +14,7 @@ import io.varve.client.VarveException;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.NodeListing;
 import io.varve.proto.v1.NodeStatus;
+import io.varve.proto.v1.PartitionListing;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -85,7 +86,11 @@ final class ClusterRestart implements Callable<Integer> {
                 int id = node.getId();
                 try (var drain =
                         new RestartDrain(id, nodes::health, duty -> nodes.setDuty(id, duty), console.err()::println)) {
-                    if (new RestartHealth(awaitHealth(nodes, Optional.empty())).needsDrain(id, nodes::partitions)) {
+                    var health = new RestartHealth(awaitHealth(nodes, Optional.empty()));
+                    health.dependentOnLeavingNode(id, nodes::partitions).ifPresent(partition -> {
+                        throw belowMinimum(id, partition);
+                    });
+                    if (health.needsDrain(id, nodes::partitions)) {
                         // P54: the slow replicas may need longer to catch up than a stopping node can wait.
                         console.println("draining node " + id + ", so that slow nodes rejoin the ISRs that need them");
                         drain.begin();
@@ -97,6 +102,20 @@ final class ClusterRestart implements Callable<Integer> {
             }
         }
         return ExitStatus.OK.code();
+    }
+
+    private static CommandFailure belowMinimum(int id, PartitionListing partition) {
+        return new CommandFailure(
+                ExitStatus.UNAVAILABLE,
+                "NOT_ENOUGH_REPLICAS",
+                "without node %d, which is being decommissioned, partition %s:%d would have %d of the %d in-sync replicas that it needs"
+                        .formatted(
+                                id,
+                                partition.getTopic(),
+                                partition.getPartition(),
+                                partition.getIsrCount() - 1,
+                                partition.getMinInsyncReplicas()),
+                "run the rolling restart again when the decommission has finished or the slow node has recovered");
     }
 
     private void restartAndAwait(NodeWatch nodes, NodeListing node) throws IOException, InterruptedException {

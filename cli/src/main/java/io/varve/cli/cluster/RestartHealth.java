@@ -33,6 +33,17 @@ public record RestartHealth(DescribeClusterResponse health) {
                 || listed.stream().anyMatch(partition -> needsSlowReplica(partition, nodeId));
     }
 
+    /** Returns a partition that would need the node to be drained, if a decommission rules that out. */
+    Optional<PartitionListing> dependentOnLeavingNode(int nodeId, Supplier<List<PartitionListing>> partitions) {
+        if (!hasNotice(nodeId, "BROKER_LEAVING")) {
+            return Optional.empty();
+        }
+        return partitions.get().stream()
+                .filter(partition -> partition.getIsrCount() <= partition.getMinInsyncReplicas()
+                        && needsSlowReplica(partition, nodeId))
+                .findFirst();
+    }
+
     boolean isDrained(int nodeId) {
         return hasNotice(nodeId, "BROKER_DRAINED");
     }

@@ -77,4 +77,15 @@ class RestartHealthTest {
         }
         assertThat(calls).containsExactly(NodeDuty.NODE_DUTY_FOLLOW, NodeDuty.NODE_DUTY_ALL);
     }
+
+    @Test
+    void shouldNotStopADecommissionedNodeThatOnlyASlowReplicaCouldReplace() {
+        var restart =
+                new RestartHealth(health.addNotices(about(2, "BROKER_LEAVING")).build());
+
+        assertThat(restart.dependentOnLeavingNode(2, () -> partition(2, 1, 2))).isPresent();
+        assertThat(restart.dependentOnLeavingNode(2, () -> partition(2, 1, 2, 3)))
+                .isEmpty();
+        assertThat(restart.dependentOnLeavingNode(1, () -> partition(2, 1, 2))).isEmpty();
+    }
 }
