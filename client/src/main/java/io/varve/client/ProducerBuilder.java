@@ -2,6 +2,7 @@
 package io.varve.client;
 
 import io.varve.client.errors.InvalidRequiredAcksException;
+import io.varve.client.internal.BatchSize;
 import io.varve.client.internal.BufferWaitPolicy;
 import io.varve.client.internal.ProducerSettings;
 import io.varve.client.internal.TransactionSettings;
@@ -22,7 +23,7 @@ public final class ProducerBuilder<K, V> {
     private Acks acks = Acks.ALL;
     private @Nullable Boolean idempotent;
     private Duration linger = Duration.ofMillis(2);
-    private int batchSizeBytes = 64 << 10;
+    private @Nullable BatchSize batchSize;
     private Codec codec = Codec.NONE;
     private Duration deliveryTimeout = Duration.ofSeconds(30);
     private long bufferMemoryBytes = 64L << 20;
@@ -66,10 +67,10 @@ public final class ProducerBuilder<K, V> {
 
     /**
      * Sets the uncompressed size in bytes at which a batch is full, like Kafka's {@code batch.size}. The default is 64
-     * KiB and the maximum is 16 MiB.
+     * KiB, and up to 256 KiB while a partition has a backlog of batches. The maximum is 16 MiB.
      */
     public ProducerBuilder<K, V> batchSize(int bytes) {
-        batchSizeBytes = bytes;
+        batchSize = BatchSize.fixed(bytes);
         return this;
     }
 
@@ -182,8 +183,9 @@ public final class ProducerBuilder<K, V> {
                     null));
         }
         boolean effective = idempotent == null ? acks == Acks.ALL : idempotent;
+        BatchSize size = batchSize != null ? batchSize : BatchSize.defaultFor(bufferMemoryBytes);
         return new ProducerSettings(
-                acks, effective, linger, batchSizeBytes, codec, deliveryTimeout, bufferMemoryBytes, waitPolicy());
+                acks, effective, linger, size, codec, deliveryTimeout, bufferMemoryBytes, waitPolicy());
     }
 
     private BufferWaitPolicy waitPolicy() {

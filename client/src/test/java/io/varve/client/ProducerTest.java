@@ -17,6 +17,7 @@ import io.varve.client.fake.FakeNode;
 import io.varve.client.fake.FakeNode.Fault;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -426,5 +427,44 @@ class ProducerTest {
         }
         await().until(() -> Thread.getAllStackTraces().keySet().stream()
                 .noneMatch(t -> t.getName().startsWith("varve-test-compressor")));
+    }
+
+    @Test
+    void shouldSendLargerBatchesBehindABacklogByDefault() {
+        List<Integer> sizes = batchSizesBehindABacklog(producer());
+
+        assertThat(sizes.subList(0, 5)).allMatch(size -> size <= 64 << 10);
+        assertThat(Collections.max(sizes)).isBetween(250 << 10, 256 << 10);
+    }
+
+    @Test
+    void shouldKeepAChosenBatchSizeBehindABacklog() {
+        assertThat(Collections.max(batchSizesBehindABacklog(producer().batchSize(64 << 10))))
+                .isBetween(60 << 10, 64 << 10);
+    }
+
+    @Test
+    void shouldKeepBatchesSmallInASmallBuffer() {
+        assertThat(Collections.max(batchSizesBehindABacklog(producer().bufferMemory(4 << 20))))
+                .isBetween(60 << 10, 64 << 10);
+    }
+
+    private List<Integer> batchSizesBehindABacklog(ProducerBuilder<String, String> builder) {
+        node.createTopic("t", 1);
+        List<Integer> sizes = new CopyOnWriteArrayList<>();
+        CompletableFuture<Fault> answer = new CompletableFuture<>();
+        try (Producer<String, String> p = builder.build()) {
+            p.sendSync(ProducerRecord.of("t", "first"));
+            node.onProduce(batch -> {
+                sizes.add(batch.batch().readableBytes());
+                return answer.join();
+            });
+            for (int i = 0; i < 1_500; i++) {
+                p.send(ProducerRecord.of("t", "x".repeat(1_000)));
+            }
+            answer.complete(Fault.NONE);
+            p.flush();
+        }
+        return sizes;
     }
 }

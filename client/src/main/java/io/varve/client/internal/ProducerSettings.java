@@ -10,16 +10,16 @@ public record ProducerSettings(
         Acks acks,
         boolean idempotent,
         Duration linger,
-        int batchSizeBytes,
+        BatchSize batchSize,
         Codec codec,
         Duration deliveryTimeout,
         long bufferMemoryBytes,
         BufferWaitPolicy waitPolicy) {
     public ProducerSettings {
         Checks.range("linger (ms)", linger.toMillis(), 0, 60_000);
-        Checks.range("batchSize (bytes)", batchSizeBytes, 1, 16 << 20);
+        Checks.range("batchSize (bytes)", batchSize.bytes(), 1, 16 << 20);
         Checks.range("deliveryTimeout (ms)", deliveryTimeout.toMillis(), 1, 24 * 3_600_000L);
-        Checks.range("bufferMemory (bytes)", bufferMemoryBytes, batchSizeBytes, 1L << 40);
+        Checks.range("bufferMemory (bytes)", bufferMemoryBytes, batchSize.bytes(), 1L << 40);
         if (deliveryTimeout.compareTo(linger) < 0) {
             throw new IllegalArgumentException(
                     "deliveryTimeout " + deliveryTimeout + " is shorter than linger " + linger);

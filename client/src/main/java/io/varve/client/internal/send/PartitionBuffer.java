@@ -40,6 +40,8 @@ final class PartitionBuffer {
 
     private static final int FIRST_BYTES = 4096;
     private static final int FIRST_RECORDS = 16;
+    /** No more batches than this are in flight for one partition. */
+    private static final int BACKLOG_BATCHES = 5;
 
     final String topic;
     final int partition;
@@ -55,7 +57,7 @@ final class PartitionBuffer {
     private int expectedBytes = FIRST_BYTES; // guarded by this
     private int expectedRecords = FIRST_RECORDS; // guarded by this
     private int firstBytesLimit = Integer.MAX_VALUE; // guarded by this
-    private int unanswered; // guarded by this: sealed batches without an outcome
+    private volatile int unanswered; // written with the lock: sealed batches without an outcome
     private long turnBytes; // guarded by this: sealed since records were last told to move
 
     PartitionBuffer(String topic, int partition, BatchCodec codec, ProducerBuffer budget, Set<RecordBatch> incomplete) {
@@ -90,7 +92,9 @@ final class PartitionBuffer {
             return Append.CLOSED;
         }
         RecordBatch current = open;
-        if (current != null) {
+        if (current != null && reservedBytes > 0 && current.growthFor(recordBytes) > reservedBytes) {
+            seal(current); // It was opened with a higher limit, and the caller must not wait again.
+        } else if (current != null) {
             long growth = current.growthFor(recordBytes);
             if (growth > 0 && !reserve(growth, reservedBytes)) {
                 hurried = true; // who waits may need just this batch's memory
@@ -197,6 +201,11 @@ final class PartitionBuffer {
     /** One of its batches has its outcome. */
     synchronized void answered() {
         unanswered--;
+    }
+
+    /** Returns whether a new batch would have to wait for earlier ones. */
+    boolean hasBacklog() {
+        return unanswered >= BACKLOG_BATCHES;
     }
 
     /** Takes no more records. */

@@ -249,7 +249,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         return known != null
                 ? known
                 : topics.computeIfAbsent(
-                        topic, name -> new TopicBuffers(name, settings.batchSizeBytes(), budget, room, sender));
+                        topic, name -> new TopicBuffers(name, settings.batchSize(), budget, room, sender));
     }
 
     private static VarveException notSerialized(String topic, RuntimeException e) {

@@ -6,6 +6,7 @@ import io.varve.client.ErrorDetails;
 import io.varve.client.Header;
 import io.varve.client.Outcome;
 import io.varve.client.VarveException;
+import io.varve.client.internal.BatchSize;
 import io.varve.client.internal.DeliveryTime;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
@@ -34,7 +35,7 @@ final class TopicBuffers {
     private static final int NO_LIMIT = Integer.MAX_VALUE;
 
     final String topic;
-    private final int batchSizeBytes;
+    private final BatchSize batchSize;
     private final ProducerBuffer budget;
     private final BufferBackpressure room;
     private final SenderPort sender;
@@ -51,9 +52,9 @@ final class TopicBuffers {
     /** When the topic was first found missing; 0 for not. The sender thread's. */
     long missingSinceNanos;
 
-    TopicBuffers(String topic, int batchSizeBytes, ProducerBuffer budget, BufferBackpressure room, SenderPort sender) {
+    TopicBuffers(String topic, BatchSize batchSize, ProducerBuffer budget, BufferBackpressure room, SenderPort sender) {
         this.topic = topic;
-        this.batchSizeBytes = batchSizeBytes;
+        this.batchSize = batchSize;
         this.budget = budget;
         this.room = room;
         this.sender = sender;
@@ -187,7 +188,8 @@ final class TopicBuffers {
         }
         Choice choice = partition == null && key == null && known.length > 1 ? Choice.STICKY : Choice.GIVEN;
         int needed = sizeUpperBound(key, value, headers);
-        int batchBytes = Math.min(Math.max(batchSizeBytes, needed), maxBatchBytes);
+        int fullBytes = known[number].hasBacklog() ? batchSize.backlogBytes() : batchSize.bytes();
+        int batchBytes = Math.min(Math.max(fullBytes, needed), maxBatchBytes);
         int reserved = 0;
         while (true) {
             PartitionBuffer buffer = known[number];

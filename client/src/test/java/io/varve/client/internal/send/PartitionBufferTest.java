@@ -133,4 +133,19 @@ class PartitionBufferTest {
         buffer.sealAll(sealed);
         return sealed.get(0);
     }
+
+    @Test
+    void shouldNotGrowABatchWithAHigherLimitBeyondTheMemoryThatTheCallerHasReserved() {
+        ProducerBuffer budget = new ProducerBuffer(192 << 10);
+        PartitionBuffer keyed = new PartitionBuffer("t", 0, BatchCodec.NONE, budget, new HashSet<>());
+        keyed.append(0, null, new byte[1], List.of(), new CompletableFuture<>(), bound(1), 256 << 10, 0, Choice.GIVEN);
+        while (offerKilobyte(keyed, 0) != Append.NEEDS_ROOM) {
+            assertThat(budget.usedBytes()).isLessThanOrEqualTo(128 << 10);
+        }
+
+        assertThat(budget.tryReserve(64 << 10)).isTrue();
+
+        assertThat(offerKilobyte(keyed, 64 << 10)).isEqualTo(Append.DONE_LOOK);
+        assertThat(budget.usedBytes()).isLessThanOrEqualTo(budget.totalBytes());
+    }
 }
