@@ -7,11 +7,12 @@ import io.grpc.ServerCall;
 import io.grpc.ServerTransportFilter;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.codec.http2.Http2StreamVisitor;
 import java.net.SocketAddress;
@@ -27,19 +28,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes and slows the gRPC connections of clients, where gRPC offers no means for it.
+ * Bounds what the gRPC connections of clients hold on a node, where gRPC offers no means for it.
  *
  * <p>A stream that the node does not read still receives up to its flow-control window. When all streams together have more than {@link
- * #UNREAD_BYTES_MAX} of such data, the connections that have much of it are paused until their streams catch up.
- *
- * <p>A pause only slows a connection and does not bound that data, because Netty's HTTP/2 handler requests another read after each
- * one. Suppressing those reads would also stop the client's heartbeats and pings. <i>Thread-safe.</i>
+ * #UNREAD_BYTES_SOFT} of such data, their windows shrink. What was already granted can still arrive, so above {@link #UNREAD_BYTES_MAX} the
+ * connections that have much of it are not read until their streams catch up. <i>Thread-safe.</i>
  */
 public final class GrpcConnections extends ServerTransportFilter {
-    static final long UNREAD_BYTES_MAX = 32 << 20;
+    static final long UNREAD_BYTES_SOFT = 16 << 20;
+    static final long UNREAD_BYTES_MAX = 64 << 20;
 
-    /** A connection with less is never paused, because a pause also slows its other calls. */
-    private static final long CONNECTION_BYTES_FREE = 128 << 10;
+    /** The window of a stream that waits, and the step by which it grows again. */
+    static final int SMALL_WINDOW_BYTES = 128 << 10;
+
+    /** A connection with no more than this is never paused, because a pause also stops its heartbeats and pings. */
+    private static final long CONNECTION_BYTES_FREE = SMALL_WINDOW_BYTES;
 
     private static final Logger LOG = LoggerFactory.getLogger(GrpcConnections.class);
     static final Attributes.Key<Channel> CHANNEL = Attributes.Key.create("varve-channel");
@@ -82,7 +85,7 @@ public final class GrpcConnections extends ServerTransportFilter {
     }
 
     /** <i>Confined to the connection's event loop.</i> */
-    private final class UnreadBytes extends ChannelInboundHandlerAdapter implements Http2StreamVisitor {
+    private final class UnreadBytes extends ChannelDuplexHandler implements Http2StreamVisitor {
         private @Nullable Http2Connection http2;
         private long countedBytes;
         private long receivedBytes; // since the last count, which allocates and so is not made for every read
@@ -96,6 +99,14 @@ public final class GrpcConnections extends ServerTransportFilter {
             if (receivedBytes >= CONNECTION_BYTES_FREE || countedBytes > 0) {
                 receivedBytes = 0;
                 count(ctx);
+            }
+        }
+
+        /** Netty's HTTP/2 handler requests another read after each one, even if automatic reads are off. */
+        @Override
+        public void read(ChannelHandlerContext ctx) {
+            if (ctx.channel().config().isAutoRead()) {
+                ctx.read();
             }
         }
 
@@ -131,8 +142,21 @@ public final class GrpcConnections extends ServerTransportFilter {
         }
 
         @Override
-        public boolean visit(Http2Stream stream) {
-            foundBytes += Objects.requireNonNull(http2).local().flowController().unconsumedBytes(stream);
+        public boolean visit(Http2Stream stream) throws Http2Exception {
+            Http2LocalFlowController flow =
+                    Objects.requireNonNull(http2).local().flowController();
+            int unread = flow.unconsumedBytes(stream);
+            foundBytes += unread;
+            int window = flow.initialWindowSize(stream);
+            int wanted = window;
+            if (unread > 0 && unreadBytes.get() > UNREAD_BYTES_SOFT) {
+                wanted = Math.min(window, SMALL_WINDOW_BYTES);
+            } else if (unread == 0) {
+                wanted = Math.min(window + SMALL_WINDOW_BYTES, flow.initialWindowSize());
+            }
+            if (wanted != window) {
+                flow.incrementWindowSize(stream, wanted - window);
+            }
             return true;
         }
     }
