@@ -80,7 +80,7 @@ class Runner:
         self.clusters = {client.cluster for client in clients}
         java_options = shlex.split(asked.client_java_options)
         self.generators = {name: Generator(name, java_options) for name in set(map(library, clients))}
-        self.max_bytes = self.scaled(MAX_BYTES // 2 if asked.quick else MAX_BYTES)
+        self.max_bytes = self.scaled(MAX_BYTES // 4 if asked.quick else MAX_BYTES)
         self.numbers = itertools.count(1)
         self.topics: list[Topic] = []
         self.backlogs: dict[Cluster, Topic] = {}
