@@ -252,7 +252,7 @@ class WriteBehindTest {
         var unused = log(0).flush();
         pool.drain();
         directory.checkpoint();
-        append("b", "c");
+        append("b", "too large for the journal".repeat(3_000), "d");
         LogId id = log(0).id();
         files.flipBit(Directories.ROOT.resolve("logs/" + id + "/00000000000000000000.log"), 8 * 65);
 
@@ -262,7 +262,7 @@ class WriteBehindTest {
         crashAndRestart();
 
         assertThat(directory.logs().get(id).damage()).isPresent();
-        assertThat(dumpedOffsets(id)).contains(1L, 2L);
+        assertThat(dumpedOffsets(id)).containsExactly(0L, 1L, 2L, 3L);
     }
 
     @Test

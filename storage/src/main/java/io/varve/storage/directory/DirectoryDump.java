@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -85,16 +86,33 @@ public final class DirectoryDump {
                 .sorted()
                 .toList();
         long first = segments.isEmpty() ? 0 : Long.parseLong(segments.get(0).substring(0, 20));
-        Walk walk = new Walk(journal.apply(id), visitor, Math.max(first, logStartOffset(id)));
+        Walk walk = new Walk(journaled(id, folder), visitor, Math.max(first, logStartOffset(id)));
         for (String segment : segments) {
             walk.segment(folder.resolve(segment));
         }
+        return walk.finish(checkpoints.getOrDefault(id, Checkpoint.NONE).recoveryPoint());
+    }
+
+    /** Returns the log's batches in the journal, and those that a start has copied from there because the log is damaged. */
+    private List<JournaledBatch> journaled(LogId id, Path folder) throws IOException {
+        List<JournaledBatch> batches = new ArrayList<>(journal.apply(id));
         for (String name : files.list(folder)) {
             if (name.endsWith(".salvaged")) {
-                walk.segment(folder.resolve(name));
+                Path file = folder.resolve(name);
+                SegmentDump.read(
+                        files,
+                        file,
+                        batch -> batches.add(new JournaledBatch(
+                                batch.baseOffset(),
+                                file,
+                                batch.position(),
+                                (int) batch.sizeBytes(),
+                                BatchHeader.crc(batch.header(), 0),
+                                true)));
             }
         }
-        return walk.finish(checkpoints.getOrDefault(id, Checkpoint.NONE).recoveryPoint());
+        batches.sort(Comparator.comparingLong(JournaledBatch::baseOffset));
+        return batches;
     }
 
     /** One pass over a log. Offsets are dense (I9), so every gap is a loss. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
-import io.varve.record.BatchHeader;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
 import io.varve.storage.journal.JournaledBatch;
@@ -17,33 +16,25 @@ import java.util.List;
 final class JournalSalvage {
     private JournalSalvage() {}
 
-    /** Saves the last run of consecutive intact batches, in the format of a segment. */
+    /** Saves the intact batches in the format of a segment. Their offsets can have gaps. */
     static void save(FileStore files, Path directory, List<JournaledBatch> batches) throws IOException {
         if (batches.isEmpty()) {
             return;
         }
-        Path temporary = directory.resolve(SegmentNames.of(0, SegmentNames.SALVAGED + SegmentNames.TEMPORARY));
-        long baseOffset = 0;
+        String name = SegmentNames.of(batches.get(0).baseOffset(), SegmentNames.SALVAGED);
+        Path temporary = directory.resolve(name + SegmentNames.TEMPORARY);
         try (StoreFile file = files.open(temporary, FileStore.Mode.REPLACE)) {
-            long nextOffset = 0;
             long position = 0;
             for (JournaledBatch batch : batches) {
                 ByteBuffer bytes = batch.readIntact(files);
-                if (bytes == null) {
-                    continue;
+                if (bytes != null) {
+                    file.writeFully(bytes, position);
+                    position += batch.sizeBytes();
                 }
-                if (batch.baseOffset() != nextOffset) {
-                    baseOffset = batch.baseOffset();
-                    position = 0;
-                }
-                nextOffset = BatchHeader.nextOffset(bytes, 0);
-                file.writeFully(bytes, position);
-                position += batch.sizeBytes();
             }
-            file.truncate(position);
             file.force();
         }
-        files.rename(temporary, directory.resolve(SegmentNames.of(baseOffset, SegmentNames.SALVAGED)));
+        files.rename(temporary, directory.resolve(name));
         files.forceDirectory(directory);
     }
 }
