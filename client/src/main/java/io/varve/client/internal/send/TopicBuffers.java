@@ -188,8 +188,7 @@ final class TopicBuffers {
         }
         Choice choice = partition == null && key == null && known.length > 1 ? Choice.STICKY : Choice.GIVEN;
         int needed = sizeUpperBound(key, value, headers);
-        int fullBytes = known[number].hasBacklog() ? batchSize.backlogBytes() : batchSize.bytes();
-        int batchBytes = Math.min(Math.max(fullBytes, needed), maxBatchBytes);
+        int batchBytes = batchLimit(known[number], needed);
         int reserved = 0;
         while (true) {
             PartitionBuffer buffer = known[number];
@@ -236,6 +235,11 @@ final class TopicBuffers {
                 }
             }
         }
+    }
+
+    private int batchLimit(PartitionBuffer buffer, int recordBytes) {
+        int fullBytes = buffer.hasBacklog() ? batchSize.backlogBytes() : batchSize.bytes();
+        return Math.min(Math.max(fullBytes, recordBytes), maxBatchBytes);
     }
 
     /** Returns why the topic's configs do not allow a record, or null if they do. */
