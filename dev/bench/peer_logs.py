@@ -53,9 +53,8 @@ class Schedule:
                 if self.affordable_seconds([name]) < 0:
                     self.results.note(f"`{name}` was left out, because the time of `--minutes` had run out.")
                     continue
-                seconds = self.scaled(
-                    min(MAX_RUN_SECONDS, max(MIN_RUN_SECONDS, self.affordable_seconds(steady[index:])))
-                )
+                longest = MIN_RUN_SECONDS if self.asked.quick else MAX_RUN_SECONDS
+                seconds = self.scaled(min(longest, max(MIN_RUN_SECONDS, self.affordable_seconds(steady[index:]))))
                 with self.results.guarded(name, round(60 + 3 * ROWS[name].overhead + 4 * self.asked.runs * seconds)):
                     self.steady_row(name, seconds)
                 self.clean_up(steady[index + 1 :])
