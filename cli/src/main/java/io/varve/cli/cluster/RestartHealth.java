@@ -33,7 +33,7 @@ public record RestartHealth(DescribeClusterResponse health) {
                 || listed.stream().anyMatch(partition -> needsSlowReplica(partition, nodeId));
     }
 
-    /** Returns a partition that would need the node to be drained, if a decommission rules that out. */
+    /** A node that is being decommissioned cannot be drained. Returns a partition whose ISR cannot spare such a node. */
     Optional<PartitionListing> dependentOnLeavingNode(int nodeId, Supplier<List<PartitionListing>> partitions) {
         if (!hasNotice(nodeId, "BROKER_LEAVING")) {
             return Optional.empty();

@@ -133,7 +133,7 @@ final class IsrChanges {
     private void assistJoin(long nowNanos) { // P19
         for (FollowerSession follower : followers.all()) {
             if (!state.isr().contains(follower.node)
-                    // A new leader assumes that every follower keeps up, until it has seen otherwise.
+                    // Early in an epoch, keepsUp is true even for a follower that is far behind.
                     && epoch.acks.countedEndOffset(follower.node) >= epoch.startOffset
                     && assist.keepsUp(follower, slow.recalls(follower.node), nowNanos)
                     && isAdmissible(follower, nowNanos)) {
