@@ -20,6 +20,7 @@
     <module>proto</module>
     <module>libs/record</module>
     <module>libs/loop</module>
+    <module>libs/memory</module>
     <module>libs/transport</module>
     <module>storage</module>
     <module>replication</module>
@@ -199,6 +200,11 @@
       <dependency>
         <groupId>io.varve</groupId>
         <artifactId>varve-loop</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.varve</groupId>
+        <artifactId>varve-memory</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

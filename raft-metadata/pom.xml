@@ -22,6 +22,10 @@
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-memory</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-proto</artifactId>
     </dependency>
     <dependency>

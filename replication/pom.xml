@@ -18,6 +18,10 @@
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-memory</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-record</artifactId>
     </dependency>
     <dependency>

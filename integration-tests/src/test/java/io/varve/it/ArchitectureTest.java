@@ -30,6 +30,7 @@ class ArchitectureTest {
     /** What a listener may see: the broker, and the modules that the broker sees. */
     private static final List<String> LISTENER = List.of(
             "loop",
+            "memory",
             "proto",
             "record",
             "transport",
@@ -49,20 +50,22 @@ class ArchitectureTest {
     private static final Map<String, List<String>> ARROWS = new TreeMap<>(Map.ofEntries(
             Map.entry("record", List.of()),
             Map.entry("loop", List.of()),
+            Map.entry("memory", List.of()),
             Map.entry("proto", List.of()),
             Map.entry("transport", List.of("proto")),
             Map.entry("storage", List.of("record")),
-            Map.entry("replication", List.of("loop", "record", "storage", "transport")),
-            Map.entry("metadata", List.of("loop", "proto", "storage")),
-            Map.entry("coordinator", List.of("loop", "proto", "record")),
-            Map.entry("group", List.of("loop", "proto", "record", "coordinator")),
-            Map.entry("transaction", List.of("loop", "proto", "record", "coordinator")),
-            Map.entry("queue", List.of("loop", "proto", "record", "coordinator")),
-            Map.entry("pubsub", List.of("loop", "proto", "record", "coordinator")),
+            Map.entry("replication", List.of("loop", "memory", "record", "storage", "transport")),
+            Map.entry("metadata", List.of("loop", "memory", "proto", "storage")),
+            Map.entry("coordinator", List.of("loop", "memory", "proto", "record")),
+            Map.entry("group", List.of("loop", "memory", "proto", "record", "coordinator")),
+            Map.entry("transaction", List.of("loop", "memory", "proto", "record", "coordinator")),
+            Map.entry("queue", List.of("loop", "memory", "proto", "record", "coordinator")),
+            Map.entry("pubsub", List.of("loop", "memory", "proto", "record", "coordinator")),
             Map.entry(
                     "broker",
                     List.of(
                             "loop",
+                            "memory",
                             "proto",
                             "record",
                             "transport",
@@ -82,6 +85,7 @@ class ArchitectureTest {
                     "node",
                     List.of(
                             "loop",
+                            "memory",
                             "proto",
                             "record",
                             "transport",
@@ -101,6 +105,7 @@ class ArchitectureTest {
                     "simulation",
                     List.of(
                             "loop",
+                            "memory",
                             "record",
                             "proto",
                             "storage",
@@ -339,16 +344,15 @@ class ArchitectureTest {
 
     @Test
     void shouldRepeatOnlyWhatGoesOnAfterAnError() {
-        check(
-                noClasses()
-                        .that()
-                        .resideInAnyPackage("io.varve.node..", "io.varve.metadata..")
-                        .and()
-                        .doNotHaveSimpleName("SteadyTimer")
-                        .should()
-                        .accessTargetWhere(MAKES_FORGETFUL_TIMER)
-                        .because(
-                                "Java's timers forget a task for good, without a word, when it throws once; SteadyTimer does not"));
+        check(noClasses()
+                .that()
+                .resideInAnyPackage("io.varve.node..", "io.varve.metadata..")
+                .and()
+                .doNotHaveSimpleName("SteadyTimer")
+                .should()
+                .accessTargetWhere(MAKES_FORGETFUL_TIMER)
+                .because("Java's timers forget a task for good, without a word, when it throws once;"
+                        + " SteadyTimer does not"));
     }
 
     @Test

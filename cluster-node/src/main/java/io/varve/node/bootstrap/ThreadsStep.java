@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.memory.StateMemory;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.NodeConfig;
@@ -29,6 +30,7 @@ final class ThreadsStep implements NodeStep {
 
     private final NodeConfig config;
     private final ReadCache readCache;
+    private final StateMemory stateMemory;
     private @Nullable LoopGroup loops;
     private @Nullable EventLoops network;
     private @Nullable ExecutorService coldReads;
@@ -44,6 +46,7 @@ final class ThreadsStep implements NodeStep {
         this.config = config;
         this.readCache = new ReadCache(
                 Math.min(config.memory().tailCacheBytes(), config.memory().readBudgetBytes() / READ_BUDGET_PER_CACHE));
+        this.stateMemory = new StateMemory(config.memory().stateBytes());
         this.tasks = tasks;
     }
 
@@ -106,6 +109,11 @@ final class ThreadsStep implements NodeStep {
     /** For short tasks only: signs of life depend on it. */
     SteadyTimer timer() {
         return Objects.requireNonNull(timer);
+    }
+
+    /** The heap for stored state, which all parts of the node share. */
+    StateMemory stateMemory() {
+        return stateMemory;
     }
 
     TaskWatch tasks() {

@@ -105,7 +105,8 @@ public final class ConfigReader {
                 values.take(SettingKeys.READ_BUDGET),
                 values.take(SettingKeys.TAIL_CACHE),
                 Math.toIntExact(values.take(SettingKeys.MAX_BATCH)),
-                values.take(SettingKeys.QUEUE_PENDING));
+                values.take(SettingKeys.QUEUE_PENDING),
+                values.take(SettingKeys.STATE_MEMORY));
         if (memory.maxBatchBytes() > memory.chunkBudgetBytes()) {
             values.problem(("max.batch.bytes (%d) must not be above chunk.budget.bytes (%d), because one batch must fit"
                             + " into that budget")

@@ -9,6 +9,12 @@ package io.varve.node.config;
  * @param tailCacheBytes the newest batches of all partitions, kept for readers at the tail
  * @param maxBatchBytes the largest batch that any topic may allow
  * @param queuePendingBytes the heap for the unfinished records of queues
+ * @param stateBytes the heap for all stored state
  */
 public record MemoryConfig(
-        long chunkBudgetBytes, long readBudgetBytes, long tailCacheBytes, int maxBatchBytes, long queuePendingBytes) {}
+        long chunkBudgetBytes,
+        long readBudgetBytes,
+        long tailCacheBytes,
+        int maxBatchBytes,
+        long queuePendingBytes,
+        long stateBytes) {}

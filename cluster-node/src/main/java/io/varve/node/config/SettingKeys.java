@@ -125,18 +125,18 @@ final class SettingKeys {
                     false,
                     "path",
                     "a directory",
-                    "The directory of the node's certificate (tls.crt), its private key (tls.key) and the"
-                            + " cluster's CA certificates (ca.crt). The node reloads these files without a restart. Set it"
-                            + " when the certificates are mounted elsewhere.")
+                    "The directory of the node's certificate (tls.crt), its private key (tls.key) and the cluster's CA"
+                            + " certificates (ca.crt). The node reloads these files without a restart. Set it when the"
+                            + " certificates are mounted elsewhere.")
             .withDefaultNote("tls/ in the storage directory");
 
     static final SettingKey<PeerTls.Mode> PEER_TLS = choice(
                     "peer.tls",
                     PeerTls.Mode.PLAIN,
                     PeerTls.Mode.class,
-                    "Whether connections between nodes use mTLS. PLAIN connects in plaintext, MIXED connects with"
-                            + " TLS, and both accept either kind of connection if the node has a certificate. STRICT uses"
-                            + " and accepts only TLS. Use MIXED during the rolling restart that enables TLS.")
+                    "Whether connections between nodes use mTLS. PLAIN connects in plaintext, MIXED connects with TLS,"
+                        + " and both accept either kind of connection if the node has a certificate. STRICT uses and"
+                        + " accepts only TLS. Use MIXED during the rolling restart that enables TLS.")
             .withDefaultNote("PLAIN, or STRICT with security: on");
 
     static final SettingKey<String> SECURITY = new SettingKey<>(
@@ -164,8 +164,8 @@ final class SettingKeys {
                     0,
                     1_000_000,
                     "connections",
-                    "The maximum number of connections from one IP address to all client listeners together; 0"
-                            + " means no limit. The node closes further connections. Raise it when many clients share an"
+                    "The maximum number of connections from one IP address to all client listeners together; 0 means"
+                            + " no limit. The node closes further connections. Raise it when many clients share an"
                             + " address, such as behind NAT or a proxy, or give their listener a limit of its own.")
             .withDefaultNote("0, or 1000 with security: on");
 
@@ -399,7 +399,7 @@ final class SettingKeys {
             1000,
             86_400_000,
             "The longest transaction timeout that a producer may ask for. An abandoned transaction blocks"
-                    + " read_committed consumers of its partitions until its timeout. Use the same value on all nodes.");
+                + " read_committed consumers of its partitions until its timeout. Use the same value on all nodes.");
 
     static final SettingKey<Long> QUEUE_PENDING = bytes(
                     "queue.pending.bytes",
@@ -410,6 +410,17 @@ final class SettingKeys {
                             + " record that is delayed or waits for its key takes about 150 bytes. When it is used up,"
                             + " queues with many such records stop reading. Raise it together with the heap.")
             .withDefaultNote("64 MiB, or an eighth of the heap if that is less");
+    static final SettingKey<Long> STATE_MEMORY = bytes(
+                    "state.memory.bytes",
+                    Math.max(
+                            Runtime.getRuntime().maxMemory() / 4,
+                            Runtime.getRuntime().maxMemory() / 8 * 7 - 48 * MIB),
+                    64 << 10,
+                    1024 * GIB,
+                    "The heap for stored state: partitions, producers, groups, transactional ids, queues and MQTT"
+                            + " sessions. When it is used up, the node refuses new state. Give the node more memory"
+                            + " instead of raising it.")
+            .withDefaultNote("seven eighths of the heap less 48 MiB");
 
     static final List<SettingKey<?>> ALL = List.of(
             NODE_ID,
@@ -459,6 +470,7 @@ final class SettingKeys {
             OFFSETS_RETENTION,
             OFFSETS_CHECK,
             TRANSACTION_MAX_TIMEOUT,
+            STATE_MEMORY,
             QUEUE_PENDING);
 
     private SettingKeys() {}

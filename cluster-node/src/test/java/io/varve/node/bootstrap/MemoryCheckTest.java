@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class MemoryCheckTest {
     @Test
     void shouldWarnOfBudgetsThatExceedTheDirectMemory() {
-        MemoryConfig defaults = new MemoryConfig(64 << 20, 64 << 20, 64 << 20, 8 << 20, 64 << 20);
+        MemoryConfig defaults = new MemoryConfig(64 << 20, 64 << 20, 64 << 20, 8 << 20, 64 << 20, 176 << 20);
 
         assertThat(MemoryCheck.complaint(defaults, 256 << 20)).isEmpty();
         assertThat(MemoryCheck.complaint(defaults, 128 << 20).orElseThrow()).contains("192 MiB", "128 MiB");
@@ -17,11 +17,11 @@ class MemoryCheckTest {
 
     @Test
     void shouldCountTheBatchesThatWaitForTheirSegments() {
-        MemoryConfig defaults = new MemoryConfig(64 * MIB, 64 * MIB, 64 * MIB, 8 << 20, 64 * MIB);
+        MemoryConfig defaults = new MemoryConfig(64 * MIB, 64 * MIB, 64 * MIB, 8 << 20, 64 * MIB, 176 * MIB);
         assertThat(MemoryCheck.complaint(defaults, 224 * MIB)).isEmpty();
         assertThat(MemoryCheck.complaint(defaults, 223 * MIB).orElseThrow()).contains("32 MiB more");
 
-        MemoryConfig largeCache = new MemoryConfig(64 * MIB, 64 * MIB, 1024 * MIB, 8 << 20, 64 * MIB);
+        MemoryConfig largeCache = new MemoryConfig(64 * MIB, 64 * MIB, 1024 * MIB, 8 << 20, 64 * MIB, 176 * MIB);
         assertThat(MemoryCheck.complaint(largeCache, 1200 * MIB).orElseThrow()).contains("256 MiB more");
     }
 

@@ -40,8 +40,11 @@ public record FeatureRange(int min, int max) {
     /** From here on nodes ask each other for their history. */
     public static final int HISTORY = 8;
 
+    /** From here on replicas evict producers when the heap is full, and nodes tell each other about their memory. */
+    public static final int MEMORY_BOUNDS = 9;
+
     /** What this software understands. */
-    public static final FeatureRange SUPPORTED = new FeatureRange(1, SLOW_NODES);
+    public static final FeatureRange SUPPORTED = new FeatureRange(1, MEMORY_BOUNDS);
 
     public boolean contains(int level) {
         return min <= level && level <= max;

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.memory;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/**
+ * The part of a node's heap that stored state may take. All {@linkplain StateShare shares} draw from one pool. Each has a small
+ * guaranteed part, so that one kind of state cannot lock out the others, and borrows the rest.
+ *
+ * <p>Charging never fails, because loading and replication cannot refuse what exists. Code that accepts new state from a client asks
+ * {@link #admit} first, so the pool can be exceeded by what was admitted concurrently.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class StateMemory {
+    /** Each share is guaranteed this fraction of the pool. */
+    private static final int GUARANTEE_DIVISOR = 32;
+
+    private static final int HOLDERS_NAMED = 3;
+    private static final StateShare[] SHARES = StateShare.values();
+
+    /** @param name such as a topic or a coordinator's partition; it is safe to print */
+    public record Holder(String name, long bytes) {}
+
+    /**
+     * @param limitBytes what the share may hold, given what the other shares hold now
+     * @param refusals how often growth was refused since the node started
+     * @param largest the largest holders, in descending order
+     */
+    public record Usage(StateShare share, long usedBytes, long limitBytes, long refusals, List<Holder> largest) {}
+
+    private final long limitBytes;
+    private final long guaranteedBytes;
+    private final AtomicLongArray usedBytes = new AtomicLongArray(SHARES.length);
+    private final AtomicLongArray refusals = new AtomicLongArray(SHARES.length);
+    private final Set<Account> accounts = new LinkedHashSet<>(); // guarded by itself
+
+    public StateMemory(long limitBytes) {
+        this.limitBytes = limitBytes;
+        this.guaranteedBytes = limitBytes / GUARANTEE_DIVISOR;
+    }
+
+    /** Returns a pool that counts but never refuses. */
+    public static StateMemory unbounded() {
+        return new StateMemory(Long.MAX_VALUE / 4);
+    }
+
+    /** Opens an empty account. Accounts with the same holder are reported together. */
+    public Account open(StateShare share, String holder) {
+        Account account = new Account(share, holder);
+        synchronized (accounts) {
+            accounts.add(account);
+        }
+        return account;
+    }
+
+    /** The size of the pool. */
+    public long limitBytes() {
+        return limitBytes;
+    }
+
+    /** What a share may hold: the pool less what the other shares hold or are guaranteed, and at least its own guarantee. */
+    public long limitBytes(StateShare share) {
+        long rest = limitBytes;
+        for (StateShare other : SHARES) {
+            if (other != share) {
+                rest -= Math.max(guaranteedBytes, usedBytes(other));
+            }
+        }
+        return Math.max(guaranteedBytes, rest);
+    }
+
+    public long usedBytes() {
+        long sum = 0;
+        for (StateShare share : SHARES) {
+            sum += usedBytes(share);
+        }
+        return sum;
+    }
+
+    public long usedBytes(StateShare share) {
+        return usedBytes.get(share.ordinal());
+    }
+
+    /** How much a share may still grow; negative if it exceeds its limit. */
+    public long freeBytes(StateShare share) {
+        return limitBytes(share) - usedBytes(share);
+    }
+
+    /** Returns whether a share has room for more bytes, and counts a refusal if it has not. It charges nothing. */
+    public boolean admit(StateShare share, long bytes) {
+        boolean fits = bytes <= freeBytes(share);
+        if (!fits) {
+            countRefusal(share);
+        }
+        return fits;
+    }
+
+    /** Counts a refusal that the caller decided by itself. */
+    public void countRefusal(StateShare share) {
+        refusals.incrementAndGet(share.ordinal());
+    }
+
+    /** The first part of the error for a client whose growth was refused; the caller appends the remedy. */
+    public String describeFull(StateShare share) {
+        return "the node's memory for %s is full (%d of %d bytes)"
+                .formatted(share.label(), usedBytes(share), limitBytes(share));
+    }
+
+    /** Takes time in proportion to the number of accounts. */
+    public Usage usage(StateShare share) {
+        List<Account> open;
+        synchronized (accounts) {
+            open = new ArrayList<>(accounts);
+        }
+        Map<String, Long> byHolder = new HashMap<>();
+        for (Account account : open) {
+            if (account.share == share && account.heldBytes() > 0) {
+                byHolder.merge(account.holder, account.heldBytes(), Long::sum);
+            }
+        }
+        List<Holder> largest = byHolder.entrySet().stream()
+                .map(holder -> new Holder(holder.getKey(), holder.getValue()))
+                .sorted(Comparator.comparingLong(Holder::bytes).reversed().thenComparing(Holder::name))
+                .limit(HOLDERS_NAMED)
+                .toList();
+        return new Usage(share, usedBytes(share), limitBytes(share), refusals.get(share.ordinal()), largest);
+    }
+
+    /** What one owner holds of one share. The owner must not charge it after closing it. */
+    public final class Account implements AutoCloseable {
+        private final StateShare share;
+        private final String holder;
+        private final AtomicLong heldBytes = new AtomicLong();
+
+        private Account(StateShare share, String holder) {
+            this.share = share;
+            this.holder = holder;
+        }
+
+        public long heldBytes() {
+            return heldBytes.get();
+        }
+
+        /** Charges bytes, or releases them if the number is negative. */
+        public void add(long bytes) {
+            heldBytes.addAndGet(bytes);
+            usedBytes.addAndGet(share.ordinal(), bytes);
+        }
+
+        /** Replaces the charge. */
+        public void set(long bytes) {
+            usedBytes.addAndGet(share.ordinal(), bytes - heldBytes.getAndSet(bytes));
+        }
+
+        /** Releases what the account holds. */
+        @Override
+        public void close() {
+            set(0);
+            synchronized (accounts) {
+                accounts.remove(this);
+            }
+        }
+    }
+}
