@@ -32,6 +32,8 @@ public final class InternalTopic {
     private final Supplier<MetadataImage> image;
     private final Function<Partition, CoordinatorLog> logs;
     private TopicsView reported = TopicsView.EMPTY; // guarded by this
+    private int hostedShards; // guarded by this
+    private int replicationFactor; // guarded by this
 
     /**
      * @param self this node's id
@@ -151,6 +153,18 @@ public final class InternalTopic {
                 reported = view(now);
                 coordinator.topicsChanged(reported);
             }
+            image.get().topic(topic.name()).ifPresent(this::reportHosting);
+        }
+    }
+
+    private void reportHosting(TopicImage internal) {
+        int hosted = (int) internal.partitions().stream()
+                .filter(shard -> shard.replicas().contains(self))
+                .count();
+        if (hosted != hostedShards || internal.replicationFactor() != replicationFactor) {
+            hostedShards = hosted;
+            replicationFactor = internal.replicationFactor();
+            coordinator.onHosting(hostedShards, replicationFactor);
         }
     }
 

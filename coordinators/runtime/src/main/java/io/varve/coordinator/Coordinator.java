@@ -2,6 +2,7 @@
 package io.varve.coordinator;
 
 import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Reply;
 import io.varve.coordinator.core.ShardCore;
 import io.varve.coordinator.core.ShardPort;
@@ -42,6 +43,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
     private final Runnable endOfTurn;
     private final Consumer<Error> onIsolated;
     private final BiConsumer<String, Throwable> onFailure;
+    private final CoordinatorMemory memory;
     private final Loop loop;
 
     // Confined to the loop.
@@ -50,14 +52,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
     private @Nullable Error isolation;
     private long wakeUpMillis = NEVER;
 
-    /**
-     * Opens the loop, which is named after the key type. All callbacks run on it.
-     *
-     * @param machines creates an empty state machine for a shard number, with the timers that it may use
-     * @param endOfTurn runs after each turn of the loop, when the timers that were due have fired
-     * @param onIsolated receives the error that all operations fail with, when the node loses contact with the controller
-     * @param onFailure receives unexpected exceptions, with a description of the failed activity; the coordinator continues if it can
-     */
+    /** Creates a coordinator whose state is charged to no pool. */
     public Coordinator(
             CoordinatorTopic topic,
             BiFunction<Integer, Timers, M> machines,
@@ -65,7 +60,28 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
             Runnable endOfTurn,
             Consumer<Error> onIsolated,
             BiConsumer<String, Throwable> onFailure) {
+        this(topic, machines, CoordinatorMemory.unbounded(), loops, endOfTurn, onIsolated, onFailure);
+    }
+
+    /**
+     * Opens the loop, which is named after the key type. All callbacks run on it.
+     *
+     * @param machines creates an empty state machine for a shard number, with the timers that it may use
+     * @param memory is charged the {@link StateMachine#heapBytes} of the led shards after each turn
+     * @param endOfTurn runs after each turn of the loop, when the timers that were due have fired
+     * @param onIsolated receives the error that all operations fail with, when the node loses contact with the controller
+     * @param onFailure receives unexpected exceptions, with a description of the failed activity; the coordinator continues if it can
+     */
+    public Coordinator(
+            CoordinatorTopic topic,
+            BiFunction<Integer, Timers, M> machines,
+            CoordinatorMemory memory,
+            Loop.Factory loops,
+            Runnable endOfTurn,
+            Consumer<Error> onIsolated,
+            BiConsumer<String, Throwable> onFailure) {
         this.topic = topic;
+        this.memory = memory;
         this.machines = machines;
         this.endOfTurn = endOfTurn;
         this.onIsolated = onIsolated;
@@ -164,8 +180,16 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
             if (led != null) {
                 led.core().follow(epoch);
                 led.endLoading();
+                if (epoch >= led.core.epoch()) {
+                    memory.track(led.name, null);
+                }
             }
         });
+    }
+
+    /** Reports how many shards have a replica on this node, and how many replicas a shard has. Memory is reserved for a failover of those shards. */
+    public void onHosting(int shards, int replicationFactor) {
+        loop.post(() -> memory.hosting(shards, replicationFactor));
     }
 
     /** Reports the cluster's topics. A view that is not newer than the previous one is ignored. */
@@ -207,6 +231,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         try {
             shards.values().forEach(shard -> shard.core().fireTimers());
             endOfTurn.run();
+            memory.update();
         } finally { // An exception must not stop the timers.
             scheduleWakeUp();
         }
@@ -252,6 +277,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
 
         void lead(int epoch, CoordinatorLog led) {
             log = led;
+            memory.track(name, core::heapBytes);
             reload(epoch);
         }
 

@@ -12,9 +12,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.coordinator.KeyValueMachine.Put;
 import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.Step;
 import io.varve.coordinator.core.TopicsView;
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchBuilder;
@@ -38,12 +41,15 @@ class CoordinatorTest {
     private final List<KeyValueMachine> machines = new ArrayList<>();
     private final List<Error> isolations = new ArrayList<>();
     private final List<Throwable> failures = new ArrayList<>();
+    private final StateMemory pool = new StateMemory(32_000);
+    private final CoordinatorMemory memory = new CoordinatorMemory(pool, StateShare.GROUPS);
     private final Coordinator<KeyValueMachine> coordinator = new Coordinator<>(
             new CoordinatorTopic("__values", 4, "value"),
             (shard, timers) -> {
                 machines.add(new KeyValueMachine(timers));
                 return machine();
             },
+            memory,
             loop,
             () -> {},
             isolations::add,
@@ -58,6 +64,37 @@ class CoordinatorTest {
     @AfterEach
     void checkReportedFailures() {
         assertThat(failures).hasSize(expectedFailures);
+    }
+
+    @Test
+    void shouldChargeTheStateUntilTheLeadershipEnds() {
+        put("a", "1");
+        commit();
+        put("b", "2");
+        assertThat(pool.usage(StateShare.GROUPS).largest()).containsExactly(new StateMemory.Holder("__values-1", 2000));
+
+        reject();
+        assertThat(pool.usedBytes()).isEqualTo(1000);
+
+        coordinator.onLeadingEnded(SHARD, 1);
+        loop.runUntilIdle();
+        assertThat(pool.usedBytes()).isZero();
+
+        lead(2);
+        assertThat(pool.usedBytes()).isEqualTo(1000);
+    }
+
+    @Test
+    void shouldReserveMemoryForTheShardsThatAFailoverCanBring() {
+        coordinator.onHosting(2, 3);
+        put("a", "1");
+        assertThat(pool.usedBytes()).isEqualTo(2000);
+
+        coordinator.onHosting(4, 3);
+        loop.runUntilIdle();
+        assertThat(pool.usedBytes()).as("at most the replication factor").isEqualTo(3000);
+        assertThat(memory.admit(8000)).isTrue();
+        assertThat(memory.admit(8001)).isFalse();
     }
 
     @Test

@@ -46,6 +46,11 @@ final class KeyValueMachine implements StateMachine {
     }
 
     @Override
+    public long heapBytes() {
+        return 1000L * values.size();
+    }
+
+    @Override
     public void load(long offset, @Nullable ByteBuffer key, @Nullable ByteBuffer value) {
         replay(offset, new Put(text(key), text(value)));
     }

@@ -84,6 +84,11 @@ public final class ShardCore<M extends StateMachine> {
         return timers.nextMillis();
     }
 
+    /** Returns the estimated heap of the state that is loaded so far. */
+    public long heapBytes() {
+        return machine == null ? 0 : machine.heapBytes();
+    }
+
     // ---- the log
 
     /** Starts a leadership by loading all records below the log end offset, which are committed or will be (P17). */

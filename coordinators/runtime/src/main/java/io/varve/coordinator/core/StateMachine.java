@@ -45,6 +45,11 @@ public interface StateMachine {
     /** Called after {@link #begin} when topics were created, deleted or grown. To write records in response, the machine sets a timer, which is retried. */
     void topicsChanged(TopicsChange change);
 
+    /** Estimates the heap that the state takes, in constant time. The runtime charges it to {@link CoordinatorMemory}, also during the load. */
+    default long heapBytes() {
+        return 0;
+    }
+
     /** The last call to this instance, which may come before {@link #begin}. The runtime cancels its timers. */
     void end();
 }
