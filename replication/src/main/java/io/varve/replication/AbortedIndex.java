@@ -30,13 +30,15 @@ final class AbortedIndex {
     private final PartitionLog log;
     private final Replica replica;
     private final PartitionLoop loop;
+    private final ProducerOwner owner;
     private final ProducerSnapshotter snapshots;
     private final AtomicInteger rebuilds = new AtomicInteger();
     private boolean writing;
 
     AbortedIndex(
-            String partition, PartitionLog log, Replica replica, PartitionLoop loop, ProducerSnapshotter snapshots) {
-        this.partition = partition;
+            ProducerOwner owner, PartitionLog log, Replica replica, PartitionLoop loop, ProducerSnapshotter snapshots) {
+        this.partition = owner.partition();
+        this.owner = owner;
         this.log = log;
         this.replica = replica;
         this.loop = loop;
@@ -161,7 +163,7 @@ final class AbortedIndex {
                     e.getMessage());
         }
         long logStart = log.logStartOffset();
-        List<AbortedRange> ranges = ProducerReplay.aborted(log, partition, file);
+        List<AbortedRange> ranges = ProducerReplay.aborted(log, owner, file);
         rebuilds.incrementAndGet(); // before another reader can find the file
         requireRetained(fromOffset);
         if (log.logStartOffset() == logStart) {

@@ -9,4 +9,9 @@ package io.varve.replication;
 @FunctionalInterface
 public interface AppendCompletion {
     void onResult(AppendResult result);
+
+    /** Identifies the application that waits for the result, so that a leader can tell which one causes a turnover of producers (P57). */
+    default int client() {
+        return 0;
+    }
 }

@@ -10,7 +10,6 @@ import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.ProducerSnapshot;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 
 /**
  * What a log's start stands on: the producers as of it are kept on disk before it moves, since what they were told from goes with the records (P41).
@@ -32,29 +31,34 @@ public final class LogStarts {
     private LogStarts() {}
 
     /** Before the start moves to {@code offset}. */
-    public static void keepProducers(PartitionLog log, String partition, long offset, long nowMillis, boolean checked)
+    static void keepProducers(PartitionLog log, ProducerOwner owner, long offset, long nowMillis, boolean checked)
             throws LogException {
         if (offset <= log.logStartOffset()) {
             return;
         }
-        Optional<ProducerSnapshot> kept = log.producerSnapshot(offset);
-        if (kept.isEmpty() || kept.get().endOffset() < offset) {
-            ProducerStates states = ProducerReplay.upTo(log, partition, offset, nowMillis, checked);
+        if (log.producerSnapshot(offset).map(ProducerSnapshot::endOffset).orElse(0L) >= offset) {
+            return;
+        }
+        ProducerStates states = ProducerReplay.upTo(log, owner, offset, nowMillis, checked);
+        try {
+            states.expire(nowMillis - 2 * Partition.PRODUCER_EXPIRY.toMillis()); // P41: as on a follower
             Transactions transactions = states.transactions();
             if (transactions != null) {
                 transactions.committedUpTo(offset);
                 transactions.aborted().abandonUpTo(offset);
             }
-            if (states.size() > 0) {
+            if (!states.isEmpty()) {
                 log.writeProducerSnapshot(offset, states.encode());
             }
+        } finally {
+            states.release();
         }
     }
 
     /** At {@code offset}, or at the log's start if that has moved above it. */
-    public static Point at(
+    static Point at(
             PartitionLog log,
-            String partition,
+            ProducerOwner owner,
             long offset,
             ByteBufAllocator allocator,
             long nowMillis,
@@ -70,7 +74,8 @@ public final class LogStarts {
         } finally {
             first.release();
         }
-        ProducerStates states = ProducerReplay.upTo(log, partition, wanted, nowMillis, checked);
+        ProducerStates states = ProducerReplay.upTo(log, owner, wanted, nowMillis, checked);
+        states.release(); // It is garbage as soon as it is encoded.
         Transactions transactions = states.transactions();
         if (transactions != null) { // T18: the new log gets the open transactions, and has no records of the others.
             transactions.committedUpTo(wanted);

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class LoopLog implements ReplicaLog {
     private final PartitionLog log;
     private final LogTail tail;
-    private final String partition;
+    private final ProducerOwner producers;
     private final PartitionLoop loop;
     private final PartitionRuntime runtime;
     private final ProducerSnapshotter snapshots;
@@ -33,7 +33,7 @@ final class LoopLog implements ReplicaLog {
 
     /** @param afterCompletion runs after each completion, in the same event */
     LoopLog(
-            String partition,
+            ProducerOwner producers,
             PartitionLog log,
             LogTail tail,
             PartitionLoop loop,
@@ -44,7 +44,7 @@ final class LoopLog implements ReplicaLog {
         this.hasOtherCopy = hasOtherCopy;
         this.log = log;
         this.tail = tail;
-        this.partition = partition;
+        this.producers = producers;
         this.loop = loop;
         this.runtime = runtime;
         this.snapshots = snapshots;
@@ -175,7 +175,7 @@ final class LoopLog implements ReplicaLog {
                 snapshots.moving(
                         () -> {
                             LogStarts.keepProducers(
-                                    log, partition, Math.min(offset, highWatermark), nowMillis, checked);
+                                    log, producers, Math.min(offset, highWatermark), nowMillis, checked);
                             return offset;
                         },
                         to -> durably ? log.advanceLogStart(to, highWatermark) : log.expireBelow(to, highWatermark)),
@@ -190,7 +190,7 @@ final class LoopLog implements ReplicaLog {
                         () -> {
                             long to = log.retentionStart(nowMillis, highWatermark);
                             runtime.probe().startDecided(log.id(), to);
-                            LogStarts.keepProducers(log, partition, to, nowMillis, checked);
+                            LogStarts.keepProducers(log, producers, to, nowMillis, checked);
                             return to;
                         },
                         to -> to > log.logStartOffset()
@@ -235,7 +235,7 @@ final class LoopLog implements ReplicaLog {
 
     private LogStarts.Point startAt(long offset, long nowMillis, boolean checked) {
         try {
-            return LogStarts.at(log, partition, offset, runtime.allocator(), nowMillis, checked);
+            return LogStarts.at(log, producers, offset, runtime.allocator(), nowMillis, checked);
         } catch (LogException e) {
             throw new CompletionException(e);
         }
@@ -268,6 +268,7 @@ final class LoopLog implements ReplicaLog {
         var unused = CompletableFuture.supplyAsync(() -> replay(nowMillis, checked), runtime.coldReads())
                 .whenComplete((states, failure) -> post(() -> {
                     if (failure == null) {
+                        producers.replayed(states);
                         done.replayed(states);
                     } else {
                         done.failed(
@@ -278,7 +279,7 @@ final class LoopLog implements ReplicaLog {
 
     private ProducerStates replay(long nowMillis, boolean checked) {
         try {
-            return ProducerReplay.of(log, partition, nowMillis, checked);
+            return ProducerReplay.of(log, producers, nowMillis, checked);
         } catch (LogException e) {
             throw new CompletionException(e);
         }

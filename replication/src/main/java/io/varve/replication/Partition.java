@@ -380,6 +380,11 @@ public final class Partition {
         return answer;
     }
 
+    /** Whether this replica may have evicted the producer, which may then continue its sequence (P57). */
+    public boolean mayHaveEvicted(long producerId) {
+        return shell.producers.mayHaveEvicted(producerId);
+    }
+
     /** The idempotent producers, of this moment; none while nobody knows them. Asks its loop. */
     public CompletableFuture<List<ProducerView>> producers() {
         CompletableFuture<List<ProducerView>> answer = new CompletableFuture<>();

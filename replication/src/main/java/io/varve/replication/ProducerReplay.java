@@ -2,6 +2,7 @@
 package io.varve.replication;
 
 import io.varve.replication.producer.AbortedRanges;
+import io.varve.replication.producer.ProducerMemory;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.Transactions;
 import io.varve.storage.AbortedRange;
@@ -17,45 +18,81 @@ import org.slf4j.LoggerFactory;
 public final class ProducerReplay {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerReplay.class);
 
-    private ProducerReplay() {}
+    private final PartitionLog log;
+    private final ProducerOwner owner;
+    private final boolean isCopy;
+    private final long nowMillis;
+    private final long highWatermark;
+    private ProducerStates states;
+
+    private ProducerReplay(PartitionLog log, ProducerOwner owner, boolean isCopy, long nowMillis) {
+        this.log = log;
+        this.owner = owner;
+        this.isCopy = isCopy;
+        this.nowMillis = nowMillis;
+        this.highWatermark = log.highWatermarkCheckpoint();
+        this.states = owner.create(isCopy);
+    }
 
     /**
-     * As of the log's written end.
+     * Returns the state as of the log's written end, and charges it to no node.
      *
      * @param checked whether a wrong checksum is to fail it; not for the only copy, which goes on with what it has (P34)
      */
     public static ProducerStates of(PartitionLog log, String partition, long nowMillis, boolean checked)
             throws LogException {
-        return upTo(log, partition, Long.MAX_VALUE, nowMillis, checked);
+        return of(log, new ProducerOwner(partition, ProducerMemory.unbounded()), nowMillis, checked);
     }
 
-    /** As of {@code endOffset}: a batch that reaches beyond it does not count. */
-    static ProducerStates upTo(PartitionLog log, String partition, long endOffset, long nowMillis, boolean checked)
+    /** Returns the state for a replica, as of the log's written end. The caller must release it. */
+    static ProducerStates of(PartitionLog log, ProducerOwner owner, long nowMillis, boolean checked)
             throws LogException {
-        return replay(log, partition, endOffset, endOffset, nowMillis, checked);
+        return new ProducerReplay(log, owner, false, nowMillis).run(Long.MAX_VALUE, Long.MAX_VALUE, checked);
+    }
+
+    /** Returns a temporary copy as of {@code endOffset}: a batch that reaches beyond it does not count. The caller must release it. */
+    static ProducerStates upTo(PartitionLog log, ProducerOwner owner, long endOffset, long nowMillis, boolean checked)
+            throws LogException {
+        return new ProducerReplay(log, owner, true, nowMillis).run(endOffset, endOffset, checked);
     }
 
     /** Returns the ranges of a lost file, as far as their markers are still in the log (T18). */
-    static List<AbortedRange> aborted(PartitionLog log, String partition, AbortedRanges.File file) throws LogException {
+    static List<AbortedRange> aborted(PartitionLog log, ProducerOwner owner, AbortedRanges.File file)
+            throws LogException {
         long snapshotOffset = Math.max(file.startOffset(), log.logStartOffset());
-        Transactions transactions = replay(log, partition, snapshotOffset, file.endOffset(), 0, false)
-                .transactions();
+        ProducerStates states = new ProducerReplay(log, owner, true, 0).run(snapshotOffset, file.endOffset(), false);
+        states.release();
+        Transactions transactions = states.transactions();
         return transactions == null ? List.of() : transactions.aborted().view().contentOf(file);
     }
 
     /** Replays up to {@code endOffset}, from the newest snapshot at or below {@code snapshotOffset}. */
-    private static ProducerStates replay(
-            PartitionLog log, String partition, long snapshotOffset, long endOffset, long nowMillis, boolean checked)
-            throws LogException {
+    private ProducerStates run(long snapshotOffset, long endOffset, boolean checked) throws LogException {
+        boolean isDone = false;
+        try {
+            long from = load(snapshotOffset, checked);
+            if (from < Math.min(endOffset, log.writtenEndOffset())) {
+                replay(from, endOffset, checked);
+            }
+            isDone = true;
+            return states;
+        } finally {
+            if (!isDone) {
+                states.release();
+            }
+        }
+    }
+
+    /** Returns the offset from which the log must be replayed. */
+    private long load(long snapshotOffset, boolean checked) throws LogException {
         long from = log.logStartOffset();
-        ProducerStates states = new ProducerStates();
         Optional<ProducerSnapshot> snapshot = log.producerSnapshot(snapshotOffset);
         if (checked && snapshot.map(ProducerSnapshot::endOffset).orElse(0L) < from) {
             log.checkProducersAtStart();
         }
         if (snapshot.isPresent()) {
             try {
-                states = ProducerStates.decode(snapshot.get().state());
+                states.decode(snapshot.get().state(), highWatermark, nowMillis);
                 from = snapshot.get().endOffset();
                 // T19: they are all decided, and their aborted records so far are gone. Later records open them again.
                 if (Math.max(from, log.logStartOffset()) < log.compactedEndOffset()) {
@@ -64,30 +101,30 @@ public final class ProducerReplay {
             } catch (IllegalArgumentException e) {
                 LOG.warn(
                         "partition {}: replaying the whole log because its producer snapshot is unreadable: {}",
-                        partition,
+                        owner.partition(),
                         e.getMessage());
-                states = new ProducerStates();
+                states.release();
+                states = owner.create(isCopy);
             }
         }
-        if (from < Math.min(endOffset, log.writtenEndOffset())) {
-            ProducerStates replayed = states;
-            SuspectHeaders doubtful = new SuspectHeaders(from);
-            long highWatermark = log.highWatermarkCheckpoint();
-            log.replayBatches(from, endOffset, (headers, at) -> {
-                if (checked) {
-                    doubtful.see(headers, at);
-                }
-                replayed.replay(headers, at, nowMillis);
-                Transactions transactions = replayed.transactions();
-                if (transactions != null) {
-                    transactions.committedUpTo(
-                            highWatermark); // Otherwise every transaction of the log would stay in memory.
-                }
-            });
+        return from;
+    }
+
+    private void replay(long from, long endOffset, boolean checked) throws LogException {
+        SuspectHeaders doubtful = new SuspectHeaders(log, from);
+        log.replayBatches(from, endOffset, (headers, at) -> {
             if (checked) {
-                doubtful.check(log, Math.min(endOffset, log.writtenEndOffset()));
+                doubtful.see(headers, at);
             }
+            states.replay(headers, at, nowMillis);
+            Transactions transactions = states.transactions();
+            if (transactions != null) { // Otherwise every transaction of the log would stay in memory.
+                transactions.committedUpTo(highWatermark);
+            }
+            states.settle(highWatermark, nowMillis); // P57
+        });
+        if (checked) {
+            doubtful.check(Math.min(endOffset, log.writtenEndOffset()));
         }
-        return states;
     }
 }

@@ -63,7 +63,7 @@ final class ProducerSnapshotter {
      */
     CompletableFuture<Void> take(ProducerStates states, long endOffset) {
         replayBytes = 0;
-        if (endOffset == newestEndOffset || states.size() == 0) {
+        if (endOffset == newestEndOffset || states.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
         newestEndOffset = endOffset;

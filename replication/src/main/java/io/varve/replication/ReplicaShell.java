@@ -6,6 +6,7 @@ import io.varve.replication.port.CatchUps;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.port.Resignation;
+import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.Transactions;
 import io.varve.replication.protocol.InSyncProposal;
 import io.varve.replication.protocol.NackCode;
@@ -37,6 +38,7 @@ final class ReplicaShell extends LoopMember {
     private final PartitionLog log;
     private final LogTail tail;
     private final ProducerSnapshotter snapshots;
+    final ProducerOwner producers;
     final Replica replica;
     private final LogUpkeep upkeep;
     private final int nodeId;
@@ -67,8 +69,9 @@ final class ReplicaShell extends LoopMember {
         this.failures = new ReplicaFailures(partition, log, runtime.events());
         this.tail = loop.tailCache().newTail();
         this.snapshots = new ProducerSnapshotter(partition.name(), log, runtime.coldReads());
+        this.producers = new ProducerOwner(partition.name(), runtime.node().producerMemory());
         LoopLog replicaLog =
-                new LoopLog(partition.name(), log, tail, loop, runtime, snapshots, this::touched, this::hasOtherCopy);
+                new LoopLog(producers, log, tail, loop, runtime, snapshots, this::touched, this::hasOtherCopy);
         this.replica = new Replica(
                 partition.name(),
                 log.id(),
@@ -78,7 +81,7 @@ final class ReplicaShell extends LoopMember {
                 new Port(),
                 runtime.probe().leaderSettings());
         this.upkeep = new LogUpkeep(replica, log, loop, snapshots, this::touched);
-        this.aborted = new AbortedIndex(partition.name(), log, replica, loop, snapshots);
+        this.aborted = new AbortedIndex(producers, log, replica, loop, snapshots);
         this.readers = new Readers(partition, replica, log, tail, runtime, aborted, this::failed);
         this.lastStableOffset = replica.lastStableOffset();
         this.highWatermark = replica.highWatermark();
@@ -222,6 +225,7 @@ final class ReplicaShell extends LoopMember {
         } else {
             done.complete(null);
         }
+        producers.keepOnly(null);
     }
 
     Readers readers() {
@@ -269,6 +273,7 @@ final class ReplicaShell extends LoopMember {
     @Override
     void endOfTurn() {
         replica.endOfTurn(loop.nowNanos());
+        settleProducers();
         publish();
         settleStart();
         if (replica.wantsTicks()) {
@@ -277,6 +282,16 @@ final class ReplicaShell extends LoopMember {
         aborted.endOfTurn();
         readers.pump();
         runtime.probe().turnEnded(partition);
+    }
+
+    /** P57: charges what the turn has added to the producer state. */
+    private void settleProducers() {
+        ProducerStates states =
+                replica.role() == Role.CLOSED ? null : replica.producers().orElse(null);
+        producers.keepOnly(states);
+        if (states != null) {
+            states.settle(replica.highWatermark(), loop.nowMillis());
+        }
     }
 
     @Override
@@ -294,6 +309,7 @@ final class ReplicaShell extends LoopMember {
     @Override
     void failed(Throwable cause) {
         replica.fail(cause);
+        producers.keepOnly(null);
         publish();
     }
 

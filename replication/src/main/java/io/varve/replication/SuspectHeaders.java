@@ -8,7 +8,9 @@ import io.varve.storage.PartitionLog;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.stream.LongStream;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A replay reads headers without their records, and so without their checksums. A header with a wrong bit in its producer's
@@ -18,17 +20,26 @@ import java.util.stream.LongStream;
 final class SuspectHeaders {
     private record Last(long offset, short epoch, long nextSequence, boolean transactional) {}
 
+    /** At this many producers or suspects, the suspects are read and the producers are forgotten, which bounds the heap of a replay (P57). */
+    private static final int HELD_MAX = 8192;
+
+    private final PartitionLog log;
     private final Map<Long, Last> producers = new HashMap<>();
-    private final LongStream.Builder doubted = LongStream.builder();
+    private final SortedSet<Long> doubted = new TreeSet<>();
+    private @Nullable LogException failure;
     private long lastOffset;
     private long nextOffset;
 
-    SuspectHeaders(long fromOffset) {
+    SuspectHeaders(PartitionLog log, long fromOffset) {
+        this.log = log;
         lastOffset = fromOffset;
         nextOffset = fromOffset;
     }
 
     void see(ByteBuffer headers, int at) {
+        if (producers.size() >= HELD_MAX || doubted.size() >= HELD_MAX) {
+            readSuspects();
+        }
         lastOffset = BatchHeader.baseOffset(headers, at);
         nextOffset = BatchHeader.nextOffset(headers, at);
         long producer = BatchHeader.producerId(headers, at);
@@ -53,7 +64,8 @@ final class SuspectHeaders {
         } else if (before.epoch() != epoch
                 || before.nextSequence() != sequence
                 || before.transactional() != transactional) {
-            doubted.add(before.offset()).add(lastOffset);
+            doubted.add(before.offset());
+            doubted.add(lastOffset);
         }
     }
 
@@ -72,21 +84,32 @@ final class SuspectHeaders {
     }
 
     /** Once, after a replay up to this offset. Throws DAMAGED. */
-    void check(PartitionLog log, long endOffset) throws LogException {
+    void check(long endOffset) throws LogException {
         doubted.add(lastOffset); // nothing after it has confirmed its number of records
-        producers.values().forEach(last -> doubted.add(last.offset()));
         if (nextOffset < endOffset) {
             doubted.add(nextOffset); // it says that it reaches beyond the end
         }
-        for (long offset : doubted.build().sorted().distinct().toArray()) {
+        readSuspects();
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    private void readSuspects() {
+        producers.values().forEach(last -> doubted.add(last.offset()));
+        producers.clear();
+        while (failure == null && !doubted.isEmpty()) {
+            long offset = doubted.first();
+            doubted.remove(offset);
             try {
                 log.read(Math.max(offset, log.logStartOffset()), 1, Long.MAX_VALUE, UnpooledByteBufAllocator.DEFAULT)
                         .release();
             } catch (LogException e) {
                 if (e.kind() != LogException.Kind.OUT_OF_RANGE) { // else it has gone meanwhile
-                    throw e;
+                    failure = e;
                 }
             }
         }
+        doubted.clear();
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.record.BatchHeader;
 import io.varve.replication.producer.AbortedRanges;
+import io.varve.replication.producer.ProducerMemory;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.Transactions;
 import io.varve.storage.AbortedRange;
@@ -37,6 +38,7 @@ class ProducerReplayTest {
     private static final Path FOLDER = ROOT.resolve("logs").resolve(ID.toString());
 
     private final SimFs files = new SimFs(1);
+    private final ProducerOwner owner = new ProducerOwner("t-0", ProducerMemory.unbounded());
     private DataDirectory directory;
     private PartitionLog log;
 
@@ -107,7 +109,7 @@ class ProducerReplayTest {
     void shouldCallTheStartingPointOfTheOnlyCopyIncompleteIfItNeedsADamagedSnapshot() throws Exception { // P34, P41
         assertThat(uncheckedStartAt(0).complete()).isTrue();
         moveStart(6);
-        LogStarts.keepProducers(log, "t-0", 12, 0, true);
+        LogStarts.keepProducers(log, owner, 12, 0, true);
         assertThat(uncheckedStartAt(6).complete()).isTrue();
 
         files.flipBit(snapshot(6), 300);
@@ -123,7 +125,7 @@ class ProducerReplayTest {
     void shouldDoWithoutASnapshotWhoseBatchesAreStillThere() throws Exception {
         ProducerStates right = ProducerReplay.of(log, "t-0", 0, true);
         moveStart(6);
-        LogStarts.keepProducers(log, "t-0", 12, 0, true);
+        LogStarts.keepProducers(log, owner, 12, 0, true);
         files.flipBit(snapshot(12), 300);
 
         assertThat(ProducerReplay.of(log, "t-0", 0, true).sameAs(right)).isTrue();
@@ -181,7 +183,7 @@ class ProducerReplayTest {
                 TestBatches.of(1));
         moveStart(21);
 
-        LogStarts.Point start = LogStarts.at(log, "t-0", 0, UnpooledByteBufAllocator.DEFAULT, 0, true);
+        LogStarts.Point start = LogStarts.at(log, owner, 0, UnpooledByteBufAllocator.DEFAULT, 0, true);
 
         Transactions shipped = ProducerStates.decode(start.producers()).transactions();
         assertThat(shipped.undecided(21)).containsExactly(new OpenTransactions.Open(8, (short) 0, 18, 0));
@@ -191,7 +193,7 @@ class ProducerReplayTest {
     @Test
     void shouldFindTheRangesBelowALogStartThatWasPreparedButNeverMoved() throws Exception { // T18
         stage(TestBatches.transactional(9, 0, 0, 1), TestBatches.marker(9, 0, false, 1), TestBatches.of(1));
-        LogStarts.keepProducers(log, "t-0", 20, 0, true);
+        LogStarts.keepProducers(log, owner, 20, 0, true);
 
         List<AbortedRanges.File> listed = ProducerReplay.of(log, "t-0", 0, true)
                 .transactions()
@@ -200,7 +202,7 @@ class ProducerReplayTest {
                 .files(18, 19);
 
         assertThat(listed).hasSize(1);
-        assertThat(ProducerReplay.aborted(log, "t-0", listed.get(0))).containsExactly(new AbortedRange(9, 18, 19));
+        assertThat(ProducerReplay.aborted(log, owner, listed.get(0))).containsExactly(new AbortedRange(9, 18, 19));
     }
 
     @Test
@@ -248,12 +250,12 @@ class ProducerReplayTest {
     }
 
     private void moveStart(long offset) throws LogException {
-        LogStarts.keepProducers(log, "t-0", offset, 0, true);
+        LogStarts.keepProducers(log, owner, offset, 0, true);
         log.advanceLogStart(offset, log.writtenEndOffset()).join();
     }
 
     private LogStarts.Point uncheckedStartAt(long offset) throws LogException {
-        return LogStarts.at(log, "t-0", offset, UnpooledByteBufAllocator.DEFAULT, 0, false);
+        return LogStarts.at(log, owner, offset, UnpooledByteBufAllocator.DEFAULT, 0, false);
     }
 
     private static Path snapshot(long endOffset) {

@@ -24,6 +24,7 @@ import io.varve.replication.Append;
 import io.varve.replication.CoordinatorCheck;
 import io.varve.replication.Partition;
 import io.varve.replication.RejectReason;
+import io.varve.replication.producer.InternalProducers;
 import io.varve.storage.Chunk;
 import io.varve.storage.LogId;
 import io.varve.transport.ProduceBatch;
@@ -91,6 +92,12 @@ public final class Appender implements AutoCloseable {
         return topics.resolve(name);
     }
 
+    /** Whether this node's replica of the partition may have evicted the producer (P57). */
+    public boolean mayHaveEvicted(TopicAccess topic, int partition, long producerId) {
+        Partition found = topic.exists() ? plane.lookup.find(topic.id(), partition) : null;
+        return found != null && found.mayHaveEvicted(producerId);
+    }
+
     /**
      * Returns how many more bytes the listener may ask its client for. After 0, which the quota, a filling disk or the budget can cause, it
      * must not read batches until the appender's {@code onRoom} has run.
@@ -147,6 +154,7 @@ public final class Appender implements AutoCloseable {
     /** Appends one batch. It takes over the batch's buffer in every case, and reports every failure through {@code pending}. */
     public void append(TopicAccess topic, ProduceBatch batch, AppendOptions options, PendingAppend pending) {
         pending.appender = this;
+        pending.client = topics.caller().applicationHash();
         ByteBuf bytes = batch.batch();
         try {
             if (topic.denial() == null) {
@@ -230,6 +238,13 @@ public final class Appender implements AutoCloseable {
         BatchCheck check = BatchCheck.checkProduced(bytes, 0, bytes.remaining(), maxBatchBytes(partition));
         if (!check.isValid()) {
             throw new BrokerException(PartitionErrors.of(check.kind(), check.detail(), partition.name()));
+        }
+        long producerId = BatchHeader.producerId(bytes, 0);
+        if (path != null && InternalProducers.contains(producerId)) { // P57: it could never be evicted.
+            throw refused(
+                    ErrorReason.ERROR_REASON_INVALID_RECORD,
+                    partition,
+                    "producer id " + producerId + " is reserved for the cluster; use an id that a node has issued");
         }
         if (BatchHeader.isTransactional(bytes, 0)) {
             pending.coordinatorCheck = coordinatorCheck(partition, batch, bytes, options);

@@ -29,6 +29,7 @@ public abstract class PendingAppend implements AppendCompletion {
 
     long expectedEndOffset = Append.ANY_OFFSET;
     int chargedBytes;
+    int client;
 
     /** The batch is as durable as its acks asked for. */
     protected abstract void onAppended(AppendResult.Appended result);
@@ -39,6 +40,11 @@ public abstract class PendingAppend implements AppendCompletion {
     /** The partition's current log start offset; -1 if the batch did not reach a partition. */
     protected final long logStartOffset() {
         return partition == null ? -1 : partition.status().positions().logStartOffset();
+    }
+
+    @Override
+    public final int client() {
+        return client;
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
+import io.varve.replication.producer.InternalProducers;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Map;
@@ -15,6 +16,7 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
@@ -26,6 +28,7 @@ public final class ProducerIds implements MetadataListener {
     static final int NAMES_MAX = 10_000;
 
     private final Supplier<CompletableFuture<Long>> ids;
+    private final Function<Caller, CompletableFuture<Void>> turn;
     private final LongConsumer retireIdsBelow;
     /** By topic name: the lowest producer id that had not been allocated when the topic was deleted. */
     private final Map<String, Long> firstNewProducer = new ConcurrentHashMap<>();
@@ -38,6 +41,15 @@ public final class ProducerIds implements MetadataListener {
      * @param retireIdsBelow stops this node from issuing producer ids below the given one, so that a new producer cannot pass for an old one
      */
     public ProducerIds(Supplier<CompletableFuture<Long>> ids, LongConsumer retireIdsBelow) {
+        this(ids, retireIdsBelow, caller -> CompletableFuture.completedFuture(null));
+    }
+
+    /** @param turn completes when the caller may have another id */
+    public ProducerIds(
+            Supplier<CompletableFuture<Long>> ids,
+            LongConsumer retireIdsBelow,
+            Function<Caller, CompletableFuture<Void>> turn) {
+        this.turn = turn;
         this.ids = ids;
         this.retireIdsBelow = retireIdsBelow;
     }
@@ -49,7 +61,12 @@ public final class ProducerIds implements MetadataListener {
      */
     public Supplier<CompletableFuture<Long>> of(Caller caller) {
         caller.require(Operation.OPERATION_IDEMPOTENT_WRITE, Resource.RESOURCE_CLUSTER, AccessControl.CLUSTER);
-        return ids;
+        return () -> turn.apply(caller).thenCompose(none -> ids.get());
+    }
+
+    /** Returns an id for the node itself, which no partition evicts or refuses (P57). */
+    public CompletableFuture<Long> nextInternal() {
+        return ids.get().thenApply(InternalProducers::idFor);
     }
 
     /** Whether a topic of this name was deleted after the producer got its id. */

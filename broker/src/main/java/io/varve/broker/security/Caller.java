@@ -91,6 +91,17 @@ public final class Caller {
         return clientId;
     }
 
+    /**
+     * Identifies the application, by its principal, or by its host and client id if it is anonymous. Kafka's Java client names each producer
+     * {@code producer-N} by default, so all such names count as one.
+     */
+    public int applicationHash() {
+        if (!principal().equals(ClientPrincipal.ANONYMOUS)) {
+            return principal().hashCode();
+        }
+        return 31 * who.host().hashCode() + (clientId.startsWith("producer-") ? 1 : clientId.hashCode());
+    }
+
     /** The time until the client stops waiting; never negative. */
     public Duration timeLeft() {
         return Duration.ofNanos(Math.max(0, deadlineNanos - System.nanoTime()));

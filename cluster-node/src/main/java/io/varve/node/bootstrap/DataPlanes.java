@@ -8,15 +8,18 @@ import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.DataResources;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.data.ProducerIdThrottle;
 import io.varve.broker.data.ProducerIds;
 import io.varve.node.config.MemoryConfig;
 import io.varve.node.metrics.BudgetMetrics;
 import io.varve.node.metrics.NodeMetrics;
+import io.varve.node.metrics.ProducerMetrics;
 import io.varve.node.metrics.RackMetrics;
 import io.varve.node.metrics.RefusedBatchMetrics;
 import io.varve.node.peer.ForwardGrpcService;
 import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.node.upkeep.DiskWatch;
+import java.time.InstantSource;
 
 /** Assembles the broker's data plane from the parts of a node. */
 final class DataPlanes {
@@ -28,18 +31,20 @@ final class DataPlanes {
             TransactionsStep transactions,
             DiskWatch disk,
             NodeMetrics metrics) {
-        ProducerIdBlocks blocks = transactions.producerIds();
-        ProducerIds producerIds = new ProducerIds(blocks::next, blocks::retireBelow);
-        base.metadata().source().listen(producerIds);
         ThreadsStep threads = base.threads();
+        var resources = new DataResources(
+                threads.network().workers(), threads.calls(), threads.codecs(), PooledByteBufAllocator.DEFAULT);
+        var throttle = new ProducerIdThrottle(threads.producerMemory(), InstantSource.system(), resources::schedule);
+        ProducerIdBlocks blocks = transactions.producerIds();
+        ProducerIds producerIds = new ProducerIds(blocks::next, blocks::retireBelow, throttle::turn);
+        base.metadata().source().listen(producerIds);
         MemoryConfig memory = base.config().memory();
         DataPlane plane = new DataPlane(
                 lookup,
                 transactions.peers(),
                 disk,
                 producerIds,
-                new DataResources(
-                        threads.network().workers(), threads.calls(), threads.codecs(), PooledByteBufAllocator.DEFAULT),
+                resources,
                 new DataLimits(memory.maxBatchBytes(), memory.chunkBudgetBytes(), memory.readBudgetBytes()),
                 new DataMetrics(metrics.times(), new RefusedBatchMetrics(metrics.registry())),
                 transactions.transactions().admissions());
@@ -47,6 +52,7 @@ final class DataPlanes {
         metrics.collect(new BudgetMetrics(plane.budgets()));
         base.peers().listener().add(ForwardGrpcService.of(plane));
         base.peers().listener().add(ForwardGrpcService.ofConditionalAppends(plane));
+        metrics.collect(new ProducerMetrics(threads.producerMemory()));
         metrics.collect(new RackMetrics(plane.rackTraffic()));
         return plane;
     }

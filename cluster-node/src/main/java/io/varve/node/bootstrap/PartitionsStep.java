@@ -19,6 +19,7 @@ import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
 import io.varve.replication.ReplicaProbe;
 import io.varve.replication.port.Resignation;
+import io.varve.replication.producer.ProducerMemory;
 import io.varve.storage.LogId;
 import java.util.List;
 import java.util.Objects;
@@ -223,6 +224,11 @@ final class PartitionsStep implements NodeStep {
         public long metadataIndex() {
             NodePartitions made = partitions;
             return made == null ? -1 : made.follower().appliedIndex();
+        }
+
+        @Override
+        public ProducerMemory producerMemory() {
+            return base.threads().producerMemory();
         }
 
         @Override

@@ -6,8 +6,10 @@ import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.push.NetworkLoop;
+import io.varve.node.upkeep.ProducerEviction;
 import io.varve.replication.BacklogReads;
 import io.varve.replication.LoopGroup;
+import io.varve.replication.producer.ProducerMemory;
 import io.varve.storage.ReadCache;
 import io.varve.transport.EventLoops;
 import java.util.Objects;
@@ -31,6 +33,7 @@ final class ThreadsStep implements NodeStep {
     private final NodeConfig config;
     private final ReadCache readCache;
     private final StateMemory stateMemory;
+    private final ProducerMemory producerMemory;
     private @Nullable LoopGroup loops;
     private @Nullable EventLoops network;
     private @Nullable ExecutorService coldReads;
@@ -47,6 +50,7 @@ final class ThreadsStep implements NodeStep {
         this.readCache = new ReadCache(
                 Math.min(config.memory().tailCacheBytes(), config.memory().readBudgetBytes() / READ_BUDGET_PER_CACHE));
         this.stateMemory = new StateMemory(config.memory().stateBytes());
+        this.producerMemory = ProducerMemory.of(stateMemory, config.timers().producerMinIdle());
         this.tasks = tasks;
     }
 
@@ -67,6 +71,7 @@ final class ThreadsStep implements NodeStep {
         codecs = ThreadPools.fixed("codec", codecThreads());
         voterNotes = ThreadPools.fixed("voter-note", VOTER_NOTES);
         timer = new SteadyTimer("timer", tasks);
+        timer.every("evicting idle producers", ProducerEviction.INTERVAL, new ProducerEviction(producerMemory)::run);
     }
 
     /** One per core, as far as the heap allows. */
@@ -114,6 +119,10 @@ final class ThreadsStep implements NodeStep {
     /** The heap for stored state, which all parts of the node share. */
     StateMemory stateMemory() {
         return stateMemory;
+    }
+
+    ProducerMemory producerMemory() {
+        return producerMemory;
     }
 
     TaskWatch tasks() {

@@ -125,6 +125,7 @@ public final class ConfigReader {
                 millis(values, SettingKeys.RETENTION_CHECK),
                 millis(values, SettingKeys.FLUSH),
                 millis(values, SettingKeys.CHECKPOINT),
+                millis(values, SettingKeys.PRODUCER_MIN_IDLE),
                 new CompactionConfig(
                         millis(values, SettingKeys.COMPACTION_CHECK),
                         values.take(SettingKeys.COMPACTION_RATE),

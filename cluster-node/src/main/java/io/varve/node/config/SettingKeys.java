@@ -393,6 +393,14 @@ final class SettingKeys {
             "How often the coordinator deletes expired committed offsets and the empty groups that they"
                     + " leave. Lower it to remove them sooner.");
 
+    static final SettingKey<Integer> PRODUCER_MIN_IDLE = millis(
+            "producer.min.idle.ms",
+            900_000,
+            1000,
+            604_800_000,
+            "How long a partition remembers an idle producer when the node is short of memory. A later retry can be"
+                    + " stored twice, so keep it above your producers' delivery timeout, and equal on all nodes.");
+
     static final SettingKey<Integer> TRANSACTION_MAX_TIMEOUT = millis(
             "transaction.max.timeout.ms",
             3_600_000,
@@ -469,6 +477,7 @@ final class SettingKeys {
             GROUP_MEMBERS,
             OFFSETS_RETENTION,
             OFFSETS_CHECK,
+            PRODUCER_MIN_IDLE,
             TRANSACTION_MAX_TIMEOUT,
             STATE_MEMORY,
             QUEUE_PENDING);

@@ -121,6 +121,7 @@ public final class SettingsHelp {
                             of(SettingKeys.GROUP_MEMBERS),
                             of(SettingKeys.OFFSETS_RETENTION),
                             of(SettingKeys.OFFSETS_CHECK))),
+            new Section("Producers", List.of(of(SettingKeys.PRODUCER_MIN_IDLE))),
             new Section("Transactions", List.of(of(SettingKeys.TRANSACTION_MAX_TIMEOUT))),
             new Section("Queues", List.of(of(SettingKeys.QUEUE_PENDING))),
             new Section(

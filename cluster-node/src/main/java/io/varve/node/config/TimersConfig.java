@@ -9,6 +9,12 @@ import java.time.Duration;
  * @param retentionCheck old segments are removed
  * @param flush logs whose topics are not flushed before the acknowledgement are flushed
  * @param checkpoint high watermarks, recovery points and log starts are stored
+ * @param producerMinIdle how long a producer must have been idle before it can be evicted
  * @param compaction of logs whose topics say so
  */
-public record TimersConfig(Duration retentionCheck, Duration flush, Duration checkpoint, CompactionConfig compaction) {}
+public record TimersConfig(
+        Duration retentionCheck,
+        Duration flush,
+        Duration checkpoint,
+        Duration producerMinIdle,
+        CompactionConfig compaction) {}

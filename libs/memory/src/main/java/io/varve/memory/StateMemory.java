@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.LongConsumer;
 
 /**
  * The part of a node's heap that stored state may take. All {@linkplain StateShare shares} draw from one pool. Each has a small
@@ -42,6 +43,7 @@ public final class StateMemory {
     private final AtomicLongArray usedBytes = new AtomicLongArray(SHARES.length);
     private final AtomicLongArray refusals = new AtomicLongArray(SHARES.length);
     private final Set<Account> accounts = new LinkedHashSet<>(); // guarded by itself
+    private volatile LongConsumer reclaimer = bytes -> {}; // volatile: set at start-up, called by any thread
 
     public StateMemory(long limitBytes) {
         this.limitBytes = limitBytes;
@@ -60,6 +62,16 @@ public final class StateMemory {
             accounts.add(account);
         }
         return account;
+    }
+
+    /** Sets what {@link #admit} calls with the missing bytes before it refuses, so that idle producers are evicted first. */
+    public void reclaimWith(LongConsumer evictProducers) {
+        reclaimer = evictProducers;
+    }
+
+    /** What each share may hold, whatever the others hold. */
+    public long guaranteedBytes() {
+        return guaranteedBytes;
     }
 
     /** The size of the pool. */
@@ -97,6 +109,10 @@ public final class StateMemory {
 
     /** Returns whether a share has room for more bytes, and counts a refusal if it has not. It charges nothing. */
     public boolean admit(StateShare share, long bytes) {
+        long missing = bytes - freeBytes(share);
+        if (missing > 0 && share != StateShare.PRODUCERS) {
+            reclaimer.accept(missing);
+        }
         boolean fits = bytes <= freeBytes(share);
         if (!fits) {
             countRefusal(share);

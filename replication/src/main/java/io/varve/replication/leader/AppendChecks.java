@@ -85,8 +85,20 @@ final class AppendChecks {
         return null;
     }
 
+    /** Returns why a batch that is the next of its producer cannot be taken, or null. */
+    AppendResult.@Nullable Rejected refusalOfNext(
+            Append append, ReplicaSettings settings, ProducerStates producers, long nowMillis) {
+        AppendResult.Rejected refusal = badTimestamp(append.chunk(), settings, nowMillis);
+        if (refusal != null) {
+            return refusal;
+        }
+        String full = producers.refusal(
+                append.chunk().producerId(), append.completion().client(), nowMillis); // P57
+        return full == null ? null : epoch.rejection(RejectReason.THROTTLING_QUOTA_EXCEEDED, full);
+    }
+
     /** Returns why the topic does not take the batch's newest or first timestamp, or null. */
-    AppendResult.@Nullable Rejected badTimestamp(Chunk chunk, ReplicaSettings settings, long nowMillis) {
+    private AppendResult.@Nullable Rejected badTimestamp(Chunk chunk, ReplicaSettings settings, long nowMillis) {
         if (settings.logAppendTime() || settings.timestamps() == TimestampBounds.NONE) {
             return null;
         }

@@ -247,7 +247,7 @@ public final class Leader {
         CoordinatorCheck check = append.coordinatorCheck();
         Transaction open = producerId < 0 ? null : producers.openTransaction(producerId);
         boolean continues = open != null && open.producerEpoch() == chunk.producerEpoch();
-        AppendResult.Rejected refusal = checks.badTimestamp(chunk, settings, latestMillis);
+        AppendResult.Rejected refusal = checks.refusalOfNext(append, settings, producers, latestMillis);
         if (refusal == null && open != null && !chunk.isTransactional()) { // T4
             refusal = epoch.rejection(
                     RejectReason.INVALID_TXN_STATE,

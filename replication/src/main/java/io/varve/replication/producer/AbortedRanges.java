@@ -201,6 +201,10 @@ public final class AbortedRanges {
         return view().inMemory(from, Long.MAX_VALUE).equals(other.view().inMemory(from, Long.MAX_VALUE));
     }
 
+    long heapBytes() {
+        return (long) recent.length * Long.BYTES + 2L * files.size() * ENTRY_BYTES;
+    }
+
     int encodedBytes() {
         return Long.BYTES + 2 * Integer.BYTES + (files.size() + count) * ENTRY_BYTES;
     }

@@ -45,6 +45,7 @@ public final class KnownProducers {
 
     /** Nobody knows what the log has from now on. */
     public void lost() {
+        states = new ProducerStates(); // The old state must not stay on the heap beside the replayed one.
         valid = false;
     }
 }

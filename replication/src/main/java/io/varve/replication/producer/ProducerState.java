@@ -1,27 +1,56 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.producer;
 
-import java.util.Arrays;
+import io.varve.record.BatchHeader;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One producer's recent past in one partition: its epoch and its last batches under it, oldest first.
  *
- * <p>Invariants: count ≤ {@link #REMEMBERED}, and it is 0 only for a producer with transactions; each sequence range begins one after its predecessor's end (mod 2^31). *Confined to the partition
- * loop.*
+ * <p>Invariants: count ≤ {@link #REMEMBERED}, and it is 0 only for a producer with transactions; each sequence range begins one after its predecessor's end (mod 2^31). <i>Guarded by its
+ * {@link ProducerStates}.</i>
  */
 final class ProducerState {
     /** How many batches a producer may have in flight, hence how many may come twice (P38). */
     static final int REMEMBERED = 5;
 
+    private static final long[] NO_BATCHES = {};
     private static final int SEQUENCE_MASK = Integer.MAX_VALUE; // sequences run 0 .. 2^31-1 and then 0 again
 
-    private int[] baseSequence = new int[1]; // most producers of most partitions came once
-    private long[] baseOffset = new long[1];
-    private int[] recordCount = new int[1];
+    static final int ENCODED_BYTES = Long.BYTES + Short.BYTES + Long.BYTES + Byte.BYTES;
+    static final int ENCODED_BATCH_BYTES = Integer.BYTES + Integer.BYTES + Long.BYTES;
+    static final int ENCODED_TRANSACTIONAL_BYTES = Integer.BYTES + Long.BYTES + Byte.BYTES;
+
+    // Sizes on the heap, with compressed references. The first includes the entry's part of the table.
+    private static final int HEAP_BYTES = 80;
+    private static final int EARLIER_HEAP_BYTES = 80;
+    private static final int TRANSACTIONAL_HEAP_BYTES = 32;
+
+    /** The charge for a producer that wrote one batch. */
+    static final int NEW_ENTRY_BYTES = HEAP_BYTES + ENCODED_BYTES + ENCODED_BATCH_BYTES;
+
+    final long producerId;
+
+    // The links of the ProducerTable.
+    @Nullable
+    ProducerState nextInBucket;
+
+    @Nullable
+    ProducerState older;
+
+    @Nullable
+    ProducerState newer;
+
+    /** The base sequence of the last batch in the upper half, and its number of records in the lower half. */
+    private long lastSequences;
+
+    private long lastOffset;
+    /** The same two values of each earlier batch, oldest first. Most producers of most partitions write once and need none. */
+    private long[] earlier = NO_BATCHES;
+
     private short epoch;
-    private int oldest;
-    private int count;
+    private byte count;
     private long lastSeenMillis;
 
     /** Null unless the producer has used transactions in this log. */
@@ -39,7 +68,8 @@ final class ProducerState {
         Transaction open;
     }
 
-    ProducerState(short epoch) {
+    ProducerState(long producerId, short epoch) {
+        this.producerId = producerId;
         this.epoch = epoch;
     }
 
@@ -50,18 +80,18 @@ final class ProducerState {
             count = 0;
         }
         if (count == REMEMBERED) {
-            oldest = (oldest + 1) % REMEMBERED;
+            System.arraycopy(earlier, 2, earlier, 0, earlier.length - 2);
             count--;
         }
-        int at = (oldest + count) % REMEMBERED;
-        if (at == baseSequence.length) {
-            baseSequence = Arrays.copyOf(baseSequence, REMEMBERED);
-            baseOffset = Arrays.copyOf(baseOffset, REMEMBERED);
-            recordCount = Arrays.copyOf(recordCount, REMEMBERED);
+        if (count > 0) {
+            if (earlier.length == 0) {
+                earlier = new long[2 * (REMEMBERED - 1)];
+            }
+            earlier[2 * count - 2] = lastSequences;
+            earlier[2 * count - 1] = lastOffset;
         }
-        baseSequence[at] = batchSequence;
-        baseOffset[at] = offset;
-        recordCount[at] = records;
+        lastSequences = (long) batchSequence << Integer.SIZE | Integer.toUnsignedLong(records);
+        lastOffset = offset;
         count++;
         lastSeenMillis = seenMillis;
     }
@@ -123,14 +153,13 @@ final class ProducerState {
         if (count == 0) {
             return 0;
         }
-        int newest = slot(count - 1);
-        return plus(baseSequence[newest], recordCount[newest]);
+        return plus(baseSequence(count - 1), recordCount(count - 1));
     }
 
     /** Position (0 is the oldest) of the batch with exactly these sequences, or a negative number. */
     int indexOf(int batchSequence, int records) {
         for (int i = 0; i < count; i++) {
-            if (baseSequence[slot(i)] == batchSequence && recordCount[slot(i)] == records) {
+            if (baseSequence(i) == batchSequence && recordCount(i) == records) {
                 return i;
             }
         }
@@ -144,15 +173,15 @@ final class ProducerState {
     }
 
     int baseSequence(int i) {
-        return baseSequence[slot(i)];
+        return (int) (sequences(i) >> Integer.SIZE);
     }
 
     long baseOffset(int i) {
-        return baseOffset[slot(i)];
+        return i == count - 1 ? lastOffset : earlier[2 * i + 1];
     }
 
     int recordCount(int i) {
-        return recordCount[slot(i)];
+        return (int) sequences(i);
     }
 
     /** The first offset of the open transaction, or -1. */
@@ -161,8 +190,66 @@ final class ProducerState {
         return open == null ? -1 : open.firstOffset;
     }
 
-    private int slot(int i) {
-        return (oldest + i) % REMEMBERED;
+    private long sequences(int i) {
+        return i == count - 1 ? lastSequences : earlier[2 * i];
+    }
+
+    ProducerTable.Rank rank() {
+        if (openTransaction() != null || InternalProducers.contains(producerId)) {
+            return ProducerTable.Rank.PINNED;
+        }
+        return transactional == null ? ProducerTable.Rank.IDEMPOTENT : ProducerTable.Rank.TRANSACTION_ENDED;
+    }
+
+    /** Includes its bytes in a snapshot, because all partitions may encode one at the same time. */
+    int chargedBytes() {
+        return HEAP_BYTES
+                + (earlier.length == 0 ? 0 : EARLIER_HEAP_BYTES)
+                + (transactional == null ? 0 : TRANSACTIONAL_HEAP_BYTES)
+                + encodedBytes(transactional != null);
+    }
+
+    int encodedBytes(boolean withTransactions) {
+        return ENCODED_BYTES + count * ENCODED_BATCH_BYTES + (withTransactions ? ENCODED_TRANSACTIONAL_BYTES : 0);
+    }
+
+    void encode(ByteBuffer to, boolean withTransactions) {
+        to.putLong(producerId).putShort(epoch).putLong(lastSeenMillis).put(count);
+        for (int i = 0; i < count; i++) {
+            to.putLong(sequences(i)).putLong(baseOffset(i));
+        }
+        if (withTransactions) {
+            to.putInt(coordinatorEpoch()).putLong(lastMarkerOffset());
+            to.put((byte) (count == 0 && knowsSequence() ? 1 : 0));
+        }
+    }
+
+    /** Reads what follows the producer id and the epoch. */
+    void decode(ByteBuffer in, boolean withTransactions) {
+        lastSeenMillis = in.getLong();
+        for (int left = in.get(); left > 0; left--) {
+            append(epoch, in.getInt(), in.getInt(), in.getLong(), lastSeenMillis);
+        }
+        if (withTransactions) {
+            int coordinatorEpoch = in.getInt();
+            long lastMarkerOffset = in.getLong();
+            boolean restarted = in.get() != 0;
+            if (coordinatorEpoch != -1 || lastMarkerOffset != -1 || restarted) {
+                Transactional part = transactional();
+                part.coordinatorEpoch = coordinatorEpoch;
+                part.lastMarkerOffset = lastMarkerOffset;
+                part.restarted = restarted;
+            }
+        }
+    }
+
+    void seenNoLaterThan(long millis) {
+        lastSeenMillis = Math.min(lastSeenMillis, millis);
+    }
+
+    ProducerView view() {
+        int lastSequence = count == 0 ? BatchHeader.NO_SEQUENCE : plus(nextSequence(), -1);
+        return new ProducerView(producerId, epoch, lastSequence, lastSeenMillis, coordinatorEpoch(), firstOffset());
     }
 
     static int plus(int sequence, int records) {
@@ -189,7 +276,7 @@ final class ProducerState {
 
     @Override
     public String toString() {
-        StringBuilder text = new StringBuilder("epoch ").append(epoch);
+        StringBuilder text = new StringBuilder(producerId + "=epoch ").append(epoch);
         for (int i = 0; i < count; i++) {
             text.append(" [").append(baseSequence(i)).append('+').append(recordCount(i));
             text.append(" at ").append(baseOffset(i)).append(']');

@@ -1,51 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.producer;
 
+import io.varve.memory.StateMemory;
 import io.varve.record.BatchHeader;
 import io.varve.record.TransactionMarker;
 import io.varve.replication.RejectReason;
-import java.nio.BufferUnderflowException;
+import io.varve.replication.producer.ProducerTable.Rank;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What the producers of one partition sent last: finds duplicates and gaps, and tracks transactions (T17). A function of the log (P41, I18): {@link #replay} of every batch in order,
  * or a snapshot and what comes after it, gives the same state as the appends did.
  *
- * <p>The snapshot, integers big-endian; its CRC is its container's:
+ * <p>{@link ProducerCodec} has the format of the snapshot.
  *
- * <pre>
- *  0 version   int16  1, or 2 if the log has had a transaction (T24)
- *  2 producers int32
- *  then for each: producerId int64, epoch int16, lastSeenMillis int64, batches int8,
- *                 and for each batch, oldest first: baseSequence int32, recordCount int32, baseOffset int64
- *                 and in version 2: coordinatorEpoch int32, lastMarkerOffset int64, restarted int8
- *  then in version 2: {@link Transactions}
- * </pre>
- *
- * *Confined to the partition loop* (while it is rebuilt: to the rebuilding thread).
+ * <p><i>Confined to the partition loop</i> (while it is rebuilt: to the rebuilding thread), except that {@link ProducerMemory} evicts entries from any
+ * thread (P57). The entries are therefore guarded by this object. The transactions are not, because eviction never touches them.
  */
 public final class ProducerStates {
     /** How many producers are kept however long they are silent. Several clients cannot recover from being forgotten. */
     static final int SILENT_KEPT = 16;
 
-    private static final short VERSION = 1;
-    private static final short VERSION_WITH_TRANSACTIONS = 2;
-    private static final int TRANSACTIONAL_BYTES = Integer.BYTES + Long.BYTES + Byte.BYTES;
-    private static final int HEADER_BYTES = Short.BYTES + Integer.BYTES;
-    private static final int PRODUCER_BYTES = Long.BYTES + Short.BYTES + Long.BYTES + Byte.BYTES;
-    private static final int BATCH_BYTES = Integer.BYTES + Integer.BYTES + Long.BYTES;
+    /** {@link #view()} lists no more, so that describing a partition cannot exhaust the heap. */
+    static final int VIEWED_MAX = 50_000;
 
-    private final Map<Long, ProducerState> byProducer = new HashMap<>(1); // often there is one, or none
+    private final ProducerTable byProducer = new ProducerTable();
     private @Nullable Transactions transactions;
+    private volatile long highestEvictedId = -1; // volatile: written under the lock, read by listeners
+    private long committedOffset;
+
+    private @Nullable ProducerMemory memory;
+    private String topic = "";
+    private boolean isCopy;
+    private StateMemory.@Nullable Account account; // It is opened with the first entry.
+    private long transactionBytes;
 
     /** Looks at the batch of an idempotent producer before it is appended; changes nothing. */
-    public SequenceVerdict check(long producerId, short epoch, int baseSequence, int recordCount) {
+    public synchronized SequenceVerdict check(long producerId, short epoch, int baseSequence, int recordCount) {
         if (producerId == BatchHeader.NO_PRODUCER_ID) {
             return SequenceVerdict.NEXT;
         }
@@ -80,7 +75,7 @@ public final class ProducerStates {
     }
 
     /** Whether the log says anything against a batch of this epoch that begins at an arbitrary sequence (P40). */
-    public boolean knows(long producerId, short epoch) {
+    public synchronized boolean knows(long producerId, short epoch) {
         ProducerState state = byProducer.get(producerId);
         return state != null && (state.knowsSequence() || state.epoch() != epoch);
     }
@@ -91,29 +86,26 @@ public final class ProducerStates {
     }
 
     /** Returns the producer's transaction that has records but no marker, or null. */
-    public @Nullable Transaction openTransaction(long producerId) {
+    public synchronized @Nullable Transaction openTransaction(long producerId) {
         ProducerState state = transactions == null ? null : byProducer.get(producerId);
         return state == null ? null : state.openTransaction();
     }
 
     /** Returns the coordinator epoch of the producer's last marker, or -1. */
-    public int coordinatorEpoch(long producerId) {
+    public synchronized int coordinatorEpoch(long producerId) {
         ProducerState state = byProducer.get(producerId);
         return state == null ? -1 : state.coordinatorEpoch();
     }
 
     /** Remembers a batch that got its place in the log. */
-    public void append(
+    public synchronized void append(
             long producerId, short epoch, int baseSequence, int recordCount, long baseOffset, long nowMillis) {
         if (producerId == BatchHeader.NO_PRODUCER_ID) {
             return;
         }
-        ProducerState state = byProducer.get(producerId);
-        if (state == null) {
-            state = new ProducerState(epoch);
-            byProducer.put(producerId, state);
-        }
+        ProducerState state = byProducer.beginWrite(producerId, epoch);
         state.append(epoch, baseSequence, recordCount, baseOffset, nowMillis);
+        byProducer.endWrite(state);
     }
 
     /**
@@ -134,7 +126,7 @@ public final class ProducerStates {
         }
     }
 
-    private void replayTransactional(ByteBuffer headers, int at, long nowMillis) {
+    private synchronized void replayTransactional(ByteBuffer headers, int at, long nowMillis) {
         long producerId = BatchHeader.producerId(headers, at);
         short epoch = BatchHeader.producerEpoch(headers, at);
         long offset = BatchHeader.baseOffset(headers, at);
@@ -143,7 +135,7 @@ public final class ProducerStates {
         if (transactions == null) {
             transactions = new Transactions(new AbortedRanges());
         }
-        ProducerState state = byProducer.computeIfAbsent(producerId, id -> new ProducerState(epoch));
+        ProducerState state = byProducer.beginWrite(producerId, epoch);
         ProducerState.Transactional part = state.seen(epoch, nowMillis);
         if (BatchHeader.isControl(headers, at)) {
             part.lastMarkerOffset = offset;
@@ -155,6 +147,7 @@ public final class ProducerStates {
                 transactions.end(part.open, offset, marker != null && !marker.commit());
                 part.open = null;
             }
+            byProducer.endWrite(state);
             return;
         }
         if (sequence != BatchHeader.NO_SEQUENCE) { // A coordinator's batches have none (T21).
@@ -164,15 +157,17 @@ public final class ProducerStates {
             part.open = new Transaction(producerId, epoch, offset, nowMillis);
             transactions.begin(part.open);
         }
+        byProducer.endWrite(state);
     }
 
     /** Forgets the open transactions of a snapshot that compaction has passed, which may have removed their markers (T20). */
-    public void forgetOpenTransactions() {
-        for (ProducerState state : byProducer.values()) {
-            Transaction open = state.openTransaction();
-            if (open != null && transactions != null) {
+    public synchronized void forgetOpenTransactions() {
+        if (transactions != null) {
+            for (Transaction open : transactions.open()) {
                 transactions.forget(open);
+                ProducerState state = byProducer.beginWrite(open.producerId, open.producerEpoch);
                 state.transactional().open = null;
+                byProducer.endWrite(state);
             }
         }
     }
@@ -181,178 +176,238 @@ public final class ProducerStates {
      * Forgets producers that were silent since before {@code seenBeforeMillis}, which is far longer ago than any delivery timeout, except for the
      * {@link #SILENT_KEPT} of them that wrote last (P41) and those with an open transaction (T17).
      */
-    public void expire(long seenBeforeMillis) {
+    public synchronized void expire(long seenBeforeMillis) {
         if (byProducer.size() <= SILENT_KEPT) {
             return;
         }
         // Offsets order them alike on every replica; the times at which they were seen do not.
-        byProducer.entrySet().stream()
-                .filter(entry -> entry.getValue().lastSeenMillis() < seenBeforeMillis)
-                .filter(entry -> entry.getValue().openTransaction() == null)
-                .sorted(Comparator.comparingLong(entry -> -entry.getValue().lastBaseOffset()))
+        byProducer
+                .all()
+                .filter(state -> state.lastSeenMillis() < seenBeforeMillis && state.openTransaction() == null)
+                .sorted(Comparator.comparingLong(state -> -state.lastBaseOffset()))
                 .skip(SILENT_KEPT)
-                .map(Map.Entry::getKey)
                 .toList()
                 .forEach(byProducer::remove);
     }
 
-    public List<ProducerView> view() {
-        return byProducer.entrySet().stream()
-                .map(entry -> view(entry.getKey(), entry.getValue()))
+    /** Returns the producers by id. If there are more than {@link #VIEWED_MAX}, those that wrote least recently are omitted. */
+    public synchronized List<ProducerView> view() {
+        int[] excess = {byProducer.size() - VIEWED_MAX};
+        return byProducer
+                .withoutOldest(state -> excess[0]-- > 0)
+                .map(ProducerState::view)
+                .sorted(Comparator.comparingLong(ProducerView::producerId))
                 .toList();
     }
 
     /** Returns null for an unknown producer. */
-    public @Nullable ProducerView view(long producerId) {
+    public synchronized @Nullable ProducerView view(long producerId) {
         ProducerState state = byProducer.get(producerId);
-        return state == null ? null : view(producerId, state);
+        return state == null ? null : state.view();
     }
 
-    private static ProducerView view(long producerId, ProducerState state) {
-        int lastSequence = state.count() == 0 ? BatchHeader.NO_SEQUENCE : ProducerState.plus(state.nextSequence(), -1);
-        return new ProducerView(
-                producerId,
-                state.epoch(),
-                lastSequence,
-                state.lastSeenMillis(),
-                state.coordinatorEpoch(),
-                state.firstOffset());
+    public synchronized long[] producerIds() {
+        return byProducer.all().mapToLong(state -> state.producerId).toArray();
     }
 
-    public long[] producerIds() {
-        return byProducer.keySet().stream().mapToLong(Long::longValue).toArray();
-    }
-
-    public int size() {
+    public synchronized int size() {
         return byProducer.size();
     }
 
-    /** As {@link #encode}, in at most {@code bytesMax}: without those that were silent longest, if it has to be, but with all open transactions (T17). */
-    public ByteBuffer encode(int bytesMax) {
-        long bytes = HEADER_BYTES + (transactions == null ? 0 : transactions.encodedBytes());
-        List<Map.Entry<Long, ProducerState>> newestFirst = new ArrayList<>(byProducer.entrySet());
-        newestFirst.sort(Comparator.comparingLong(entry -> entry.getValue().openTransaction() != null
-                ? Long.MIN_VALUE
-                : -entry.getValue().lastSeenMillis()));
-        ProducerStates kept = new ProducerStates();
-        kept.transactions = transactions;
-        for (Map.Entry<Long, ProducerState> entry : newestFirst) {
-            bytes += encodedBytes(entry.getValue());
-            if (bytes > bytesMax && entry.getValue().openTransaction() == null) {
-                break;
+    /** Whether a snapshot would have no content. */
+    public synchronized boolean isEmpty() {
+        return byProducer.size() == 0 && highestEvictedId < 0;
+    }
+
+    // ---- memory (P57)
+
+    /**
+     * Charges this state until {@link #release}, and lets it be evicted.
+     *
+     * @param copy whether it is a temporary copy, which evicts only its own entries
+     */
+    public synchronized void chargeTo(ProducerMemory to, String topicName, boolean copy) {
+        memory = to;
+        topic = topicName;
+        isCopy = copy;
+        charge();
+    }
+
+    /** Ends the charge. The state stays readable. */
+    public synchronized void release() {
+        if (memory != null && account != null) {
+            memory.leave(this);
+            if (isCopy) {
+                memory.copyChanged(-account.heldBytes());
             }
-            kept.byProducer.put(entry.getKey(), entry.getValue());
+            account.close();
         }
-        return kept.encode();
+        memory = null;
+        account = null;
+    }
+
+    /** Updates the charge after a series of changes, and makes room if it has grown. */
+    public void settle(long highWatermark, long nowMillis) {
+        ProducerMemory grown;
+        synchronized (this) {
+            committedOffset = highWatermark;
+            transactionBytes = transactions == null ? 0 : transactions.chargedBytes();
+            grown = charge() > 0 ? memory : null;
+            if (grown != null && isCopy) {
+                boolean hasEvicted = true;
+                while (hasEvicted && grown.isTooLargeForCopy(byProducer.chargedBytes())) {
+                    hasEvicted = evictOldest() > 0;
+                }
+                return;
+            }
+        }
+        if (grown != null) {
+            grown.makeRoom(nowMillis);
+        }
+    }
+
+    /**
+     * Returns why a leader cannot take a batch of this producer for lack of memory, or null. Only a new producer of a client is refused.
+     *
+     * @param client identifies the application that sent the batch
+     */
+    public @Nullable String refusal(long producerId, int client, long nowMillis) {
+        if (producerId == BatchHeader.NO_PRODUCER_ID || InternalProducers.contains(producerId)) {
+            return null;
+        }
+        ProducerMemory asked;
+        synchronized (this) {
+            asked = byProducer.get(producerId) == null ? memory : null;
+        }
+        return asked == null ? null : asked.refusal(client, nowMillis);
+    }
+
+    /** Returns the highest id of an evicted producer, or -1. An unknown producer with a higher id was not evicted. Any thread. */
+    public long highestEvictedId() {
+        return highestEvictedId;
+    }
+
+    /** Returns when the entry that {@link #evictIdle} would take was last seen. */
+    synchronized long keyByAge(Rank rank, long seenBeforeMillis) {
+        ProducerState state = idle(rank, seenBeforeMillis);
+        return state == null ? ProducerMemory.NO_CANDIDATE : state.lastSeenMillis();
+    }
+
+    /** Returns the bytes freed. */
+    synchronized long evictIdle(Rank rank, long seenBeforeMillis) {
+        return evict(idle(rank, seenBeforeMillis));
+    }
+
+    private @Nullable ProducerState idle(Rank rank, long seenBeforeMillis) {
+        ProducerState state = byProducer.oldest(rank);
+        return state != null && state.lastSeenMillis() < seenBeforeMillis && state.lastBaseOffset() < committedOffset
+                ? state
+                : null;
+    }
+
+    /** Orders the largest state first. */
+    synchronized long keyBySize() {
+        return byProducer.oldest() == null ? ProducerMemory.NO_CANDIDATE : -byProducer.chargedBytes();
+    }
+
+    /** Evicts an entry of any age, and returns the bytes freed. */
+    synchronized long evictOldest() {
+        return evict(byProducer.oldest());
+    }
+
+    private long evict(@Nullable ProducerState state) {
+        if (state == null) {
+            return 0;
+        }
+        highestEvictedId = Math.max(highestEvictedId, state.producerId);
+        byProducer.remove(state);
+        charge();
+        return state.chargedBytes();
+    }
+
+    /** Corrects the times from a clock that was far ahead. Such an entry would keep all entries behind it from being evicted. */
+    synchronized void correctTimesAfter(long limitMillis, long nowMillis) {
+        for (Rank rank : Rank.values()) {
+            ProducerState oldest = byProducer.oldest(rank);
+            if (oldest != null && oldest.lastSeenMillis() > limitMillis) {
+                byProducer.all().forEach(state -> state.seenNoLaterThan(nowMillis));
+            }
+        }
+    }
+
+    /** Returns by how much the charge has grown. */
+    private long charge() {
+        long bytes = byProducer.chargedBytes() + transactionBytes;
+        long growth = bytes - (account == null ? 0 : account.heldBytes());
+        if (memory == null || growth == 0) {
+            return 0;
+        }
+        if (account == null) {
+            account = memory.join(this, topic, isCopy);
+        }
+        if (isCopy) {
+            memory.copyChanged(growth);
+        }
+        account.add(growth);
+        return growth;
+    }
+
+    // ---- snapshots
+
+    /** As {@link #encode}, in at most {@code bytesMax}: without those that were silent longest, if it has to be, but with all open transactions (T17). */
+    public synchronized ByteBuffer encode(int bytesMax) {
+        return ProducerCodec.encode(byProducer, transactions, highestEvictedId, bytesMax);
     }
 
     /** The whole state, to be kept with the end offset up to which it holds. */
     public ByteBuffer encode() {
-        int bytes = HEADER_BYTES + (transactions == null ? 0 : transactions.encodedBytes());
-        for (ProducerState state : byProducer.values()) {
-            bytes += encodedBytes(state);
-        }
-        ByteBuffer to = ByteBuffer.allocate(bytes)
-                .putShort(transactions == null ? VERSION : VERSION_WITH_TRANSACTIONS)
-                .putInt(byProducer.size());
-        byProducer.forEach((id, state) -> {
-            to.putLong(id)
-                    .putShort(state.epoch())
-                    .putLong(state.lastSeenMillis())
-                    .put((byte) state.count());
-            for (int i = 0; i < state.count(); i++) {
-                to.putInt(state.baseSequence(i)).putInt(state.recordCount(i)).putLong(state.baseOffset(i));
-            }
-            if (transactions != null) {
-                to.putInt(state.coordinatorEpoch()).putLong(state.lastMarkerOffset());
-                to.put((byte) (state.count() == 0 && state.knowsSequence() ? 1 : 0));
-            }
-        });
-        if (transactions != null) {
-            transactions.encode(to);
-        }
-        return to.flip();
-    }
-
-    private int encodedBytes(ProducerState state) {
-        return PRODUCER_BYTES + state.count() * BATCH_BYTES + (transactions == null ? 0 : TRANSACTIONAL_BYTES);
+        return encode(Integer.MAX_VALUE);
     }
 
     /** @throws IllegalArgumentException if these are not the bytes of {@link #encode()}: the caller replays the whole log instead */
     public static ProducerStates decode(ByteBuffer from) {
-        ByteBuffer in = from.duplicate();
         ProducerStates states = new ProducerStates();
-        try {
-            short version = in.getShort();
-            if (version != VERSION && version != VERSION_WITH_TRANSACTIONS) {
-                throw new IllegalArgumentException("the producer snapshot has version " + version + ", not " + VERSION
-                        + " or " + VERSION_WITH_TRANSACTIONS);
-            }
-            int producers = in.getInt();
-            for (int i = 0; i < producers; i++) {
-                states.decodeProducer(in, version == VERSION_WITH_TRANSACTIONS);
-            }
-            if (version == VERSION_WITH_TRANSACTIONS) {
-                states.decodeTransactions(in);
-            }
-        } catch (BufferUnderflowException e) {
-            throw new IllegalArgumentException(
-                    "the producer snapshot of " + from.remaining() + " bytes is truncated", e);
-        }
-        if (in.hasRemaining()) {
-            throw new IllegalArgumentException("the producer snapshot has " + in.remaining() + " extra bytes");
-        }
+        states.decode(from, 0, 0);
         return states;
     }
 
-    private void decodeTransactions(ByteBuffer in) {
-        transactions = Transactions.decode(in);
-        for (Transaction open : transactions.open()) {
-            ProducerState state = byProducer.get(open.producerId);
-            if (state == null) {
-                throw new IllegalArgumentException(
-                        "the producer snapshot has a transaction of the unlisted producer " + open.producerId);
-            }
+    /** As {@link #decode(ByteBuffer)}, into this empty state. If it is charged, entries are evicted while it loads. */
+    public void decode(ByteBuffer from, long highWatermark, long nowMillis) {
+        ProducerCodec.decode(from, this, () -> settle(highWatermark, nowMillis));
+    }
+
+    void load(Transactions loaded) {
+        transactions = loaded;
+    }
+
+    /** Loads the entry whose epoch is at the buffer's position. */
+    synchronized void load(long producerId, ByteBuffer in, @Nullable Transaction open) {
+        ProducerState state = byProducer.beginWrite(producerId, in.getShort());
+        state.decode(in, transactions != null);
+        if (open != null) {
             state.transactional().open = open;
         }
-    }
-
-    private void decodeProducer(ByteBuffer in, boolean withTransactions) {
-        long id = in.getLong();
-        short epoch = in.getShort();
-        long lastSeenMillis = in.getLong();
-        int batches = in.get();
-        if (batches < (withTransactions ? 0 : 1) || batches > ProducerState.REMEMBERED) {
-            throw new IllegalArgumentException(
-                    "the producer snapshot lists producer " + id + " with an invalid count of " + batches + " batches");
-        }
-        for (int i = 0; i < batches; i++) {
-            int baseSequence = in.getInt();
-            int recordCount = in.getInt();
-            append(id, epoch, baseSequence, recordCount, in.getLong(), lastSeenMillis);
-        }
-        if (withTransactions) {
-            ProducerState.Transactional part = byProducer
-                    .computeIfAbsent(id, any -> new ProducerState(epoch))
-                    .seen(epoch, lastSeenMillis);
-            part.coordinatorEpoch = in.getInt();
-            part.lastMarkerOffset = in.getLong();
-            part.restarted = in.get() != 0;
+        byProducer.endWrite(state);
+        if (producerId == BatchHeader.NO_PRODUCER_ID) {
+            highestEvictedId = Math.max(highestEvictedId, state.lastBaseOffset());
+            byProducer.remove(state);
         }
     }
 
-    /** Whether both would judge every batch alike (I18). */
+    /** Whether both would judge every batch alike (I18). Neither may be evicted from meanwhile. */
     public boolean sameAs(ProducerStates other) {
-        if (byProducer.size() != other.byProducer.size()) {
-            return false;
-        }
-        for (Map.Entry<Long, ProducerState> entry : byProducer.entrySet()) {
-            ProducerState counterpart = other.byProducer.get(entry.getKey());
-            if (counterpart == null || !entry.getValue().sameAs(counterpart)) {
-                return false;
-            }
-        }
-        return aborted().sameAs(other.aborted());
+        return size() == other.size() && sameAs(other, id -> false);
+    }
+
+    /** As {@link #sameAs(ProducerStates)}, but without the producers that {@code other} may have evicted (P57). */
+    public boolean sameAs(ProducerStates other, LongPredicate mayBeEvicted) {
+        boolean sameEntries = byProducer.all().allMatch(state -> {
+            ProducerState counterpart = other.byProducer.get(state.producerId);
+            return (counterpart != null && state.sameAs(counterpart)) || mayBeEvicted.test(state.producerId);
+        });
+        return sameEntries
+                && other.byProducer.all().allMatch(state -> byProducer.get(state.producerId) != null)
+                && aborted().sameAs(other.aborted());
     }
 
     private AbortedRanges aborted() {
@@ -360,8 +415,8 @@ public final class ProducerStates {
     }
 
     @Override
-    public String toString() {
-        return transactions == null ? byProducer.toString() : byProducer + " " + transactions.aborted();
+    public synchronized String toString() {
+        return byProducer.all().toList() + (transactions == null ? "" : " " + transactions.aborted());
     }
 
     private static SequenceVerdict unknown(long producerId, int baseSequence) {

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Transactions {
     private static final int TRANSACTION_BYTES = 4 * Long.BYTES + Short.BYTES;
+    private static final int TRANSACTION_HEAP_BYTES = 128;
 
     /** Those that are open or whose marker is not known to be committed, by first offset. */
     private final Set<Transaction> undecided = new LinkedHashSet<>();
@@ -97,6 +98,11 @@ public final class Transactions {
 
     public AbortedRanges aborted() {
         return aborted;
+    }
+
+    /** The heap of the transactions and of the aborted ranges, and their bytes in a snapshot. */
+    long chargedBytes() {
+        return (long) undecided.size() * TRANSACTION_HEAP_BYTES + aborted.heapBytes() + encodedBytes();
     }
 
     int encodedBytes() {

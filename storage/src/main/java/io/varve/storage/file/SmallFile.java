@@ -34,6 +34,9 @@ public final class SmallFile {
     private static final int LENGTH_AT = Long.BYTES;
     private static final int CRC_AT = LENGTH_AT + Integer.BYTES;
     private static final int CONTENT_AT = CRC_AT + Integer.BYTES;
+    /** The JDK copies each read or write of a heap buffer through a direct buffer of the same size, and a producer snapshot can be large. */
+    private static final int PIECE_BYTES = 256 << 10;
+
     private static final String VERSION = "1";
     private static final String CRC_KEY = "crc32c=";
 
@@ -50,17 +53,36 @@ public final class SmallFile {
 
     /** Writes the binary format. */
     public static void replace(FileStore files, Path path, long magic, ByteBuffer content) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(CONTENT_AT + content.remaining());
-        bytes.putLong(magic).putInt(content.remaining()).putInt(0).put(content.duplicate());
-        bytes.putInt(CRC_AT, crc(bytes)).flip();
-        replaceRaw(files, path, bytes);
+        ByteBuffer rest = content.duplicate();
+        int firstBytes = Math.min(rest.remaining(), PIECE_BYTES);
+        ByteBuffer first =
+                ByteBuffer.allocate(CONTENT_AT + firstBytes).putLong(magic).putInt(rest.remaining());
+        CRC32C crc = new CRC32C();
+        crc.update(first.array(), 0, CRC_AT);
+        crc.update(content.duplicate());
+        first.putInt((int) crc.getValue()).put(take(rest, firstBytes)).flip();
+        replace(files, path, first, rest);
     }
 
     /** Writes these bytes to a temporary file, flushes it, renames it over the old one, and flushes the directory. */
     public static void replaceRaw(FileStore files, Path path, ByteBuffer bytes) throws IOException {
+        replace(files, path, bytes, ByteBuffer.allocate(0));
+    }
+
+    private static ByteBuffer take(ByteBuffer from, int bytes) {
+        ByteBuffer piece = from.slice(from.position(), bytes);
+        from.position(from.position() + bytes);
+        return piece;
+    }
+
+    private static void replace(FileStore files, Path path, ByteBuffer first, ByteBuffer rest) throws IOException {
         Path temporary = path.resolveSibling(path.getFileName() + ".tmp");
         try (StoreFile file = files.open(temporary, Mode.REPLACE)) {
-            file.writeFully(bytes, 0);
+            long at = first.remaining();
+            file.writeFully(first, 0);
+            for (; rest.hasRemaining(); at += PIECE_BYTES) {
+                file.writeFully(take(rest, Math.min(rest.remaining(), PIECE_BYTES)), at);
+            }
             file.force();
         }
         files.rename(temporary, path);
@@ -87,7 +109,11 @@ public final class SmallFile {
     public static ByteBuffer readRaw(FileStore files, Path path) throws IOException {
         try (StoreFile file = files.open(path, Mode.READ)) {
             ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
-            file.read(bytes, 0);
+            int read;
+            do {
+                int at = bytes.position();
+                read = file.read(bytes.limit(at + Math.min(bytes.capacity() - at, PIECE_BYTES)), at);
+            } while (read == PIECE_BYTES);
             return bytes.flip();
         }
     }

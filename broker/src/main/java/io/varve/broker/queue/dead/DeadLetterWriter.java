@@ -8,7 +8,6 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.peer.ImageWatch;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.queue.dead.DeadLetter.Omission;
-import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
@@ -23,6 +22,7 @@ import io.varve.queue.core.DeadRecord;
 import io.varve.queue.core.QueuePartition;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
+import io.varve.replication.producer.InternalProducers;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -212,6 +212,7 @@ public final class DeadLetterWriter {
         batch.setTopic(target.topic().name())
                 .setTopicId(Uuids.toBytes(target.topic().id()));
         if (previous != null
+                && InternalProducers.contains(previous.getProducerId()) // An id of an earlier release could be evicted.
                 && previous.getTopicId().equals(batch.getTopicId())
                 && target.hasLeader(previous.getPartition())
                 && previous.getBaseSequence() < Integer.MAX_VALUE - 2 * RECORDS_MAX) {
@@ -222,8 +223,7 @@ public final class DeadLetterWriter {
         }
         batch.setPartition(target.choosePartition(source.partition()));
         return limited(plane.producerIds()
-                .of(Caller.cluster())
-                .get()
+                .nextInternal()
                 .thenApply(id -> batch.setProducerId(id).build()));
     }
 

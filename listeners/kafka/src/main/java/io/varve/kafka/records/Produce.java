@@ -99,7 +99,7 @@ public final class Produce implements Handler<ProduceRequestData> {
     /**
      * What is known of an idempotent producer's batch in case the partition does not know the producer (P40).
      *
-     * @param mayResume whether the producer may be continuing a sequence that it began in a deleted topic of this name
+     * @param mayResume whether the producer may be continuing a sequence that it began in a deleted topic of this name, or before it was evicted (P57)
      */
     private record Sequenced(UnacknowledgedBatches.Batch batch, Order order, boolean mayResume) {
         boolean resumes(short version) {
@@ -218,7 +218,8 @@ public final class Produce implements Handler<ProduceRequestData> {
             if (producerId < 0 || topic.name().length() > TopicNames.MAX_LENGTH) {
                 return null;
             }
-            boolean mayResume = producerIds.wasDeletedAfter(topic.name(), producerId);
+            boolean mayResume = producerIds.wasDeletedAfter(topic.name(), producerId)
+                    || response.appender.mayHaveEvicted(topic, result.index(), producerId);
             var sent = new UnacknowledgedBatches.Batch(
                     new UnacknowledgedBatches.Key(topic.name(), result.index(), producerId),
                     System.identityHashCode(response.call.connection()),
@@ -252,8 +253,7 @@ public final class Produce implements Handler<ProduceRequestData> {
                 // success.
                 fail(
                         Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
-                        "the batch is older than those that the recreated topic " + topic.name()
-                                + " remembers of its producer");
+                        "the batch is older than those that topic " + topic.name() + " remembers of its producer");
             } else if (error.getOutcome() == Outcome.OUTCOME_INDETERMINATE) {
                 fail(Codes.perhapsStored(reason), error.getMessage());
             } else if (isUnknownProducer && sequenced != null && sequenced.isWorthRetrying()) {

@@ -32,7 +32,7 @@ final class UnacknowledgedBatches {
 
     private final Map<Key, Batch> last = new LinkedHashMap<>(); // guarded by this
 
-    /** @param mayResume whether the producer may have written to a deleted topic of this name */
+    /** @param mayResume whether the producer may have written to a deleted topic of this name, or may have been evicted */
     synchronized Order arrived(Batch batch, boolean mayResume) {
         Batch before = last.get(batch.key());
         if (before != null || mayResume || batch.sequence() == 0) {
