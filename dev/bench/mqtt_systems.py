@@ -21,6 +21,7 @@ PORTS = 50
 IN_FLIGHT = 1000  # unacknowledged deliveries per subscriber, on every server
 READY_SECONDS = 60
 Command = tuple[list[str], Path, Path]
+os.environ.setdefault("VARVE_MEMORY", "768m")  # By default, each node would take a quarter of the machine.
 
 
 def output(*command: object) -> str:

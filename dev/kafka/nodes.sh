@@ -6,6 +6,7 @@ devices=()   # the loop device of each mounted disk, by node id
 
 create_nodes() { # configures and formats three nodes; sets $servers and $VARVE_BOOTSTRAP
   local node first voters=
+  export VARVE_MEMORY=${VARVE_MEMORY:-768m}
   # A node lives for seconds here, so the C2 compiler would only take processor time from the others.
   export VARVE_JAVA_OPTS_NODE=${VARVE_JAVA_OPTS_NODE:--XX:TieredStopAtLevel=1 -XX:+UseSerialGC}
   servers='' VARVE_BOOTSTRAP=''

@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 HOME = Path(__file__).resolve().parents[2]
+os.environ.setdefault("VARVE_MEMORY", "768m")  # By default, each node would take a quarter of the machine.
 HOST = "127.0.0.1"
 # A server uses PORTS consecutive ports. These are their offsets from the first.
 MQTT, WEBSOCKET, MQTT_TLS, WEBSOCKET_TLS, GRPC, PEER, RAFT, HTTP, PORTS = range(9)

@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
 final class NodeLauncher {
     private static final Pattern ERROR = Pattern.compile("^error: ([A-Z_]+): (.*)$", Pattern.MULTILINE);
     private static final Pattern HINT = Pattern.compile("^hint: (.*)$", Pattern.MULTILINE);
+    private static final String NODE_MEMORY = "768m";
 
     private final String launcher;
     private final ChildProcesses children = new ChildProcesses();
@@ -117,6 +118,8 @@ final class NodeLauncher {
                 .redirectErrorStream(true);
         // It was built for this command a moment ago.
         builder.environment().put("VARVE_BUILD", "never");
+        // The launcher's default would give each of these nodes a quarter of the machine.
+        builder.environment().merge("VARVE_MEMORY", NODE_MEMORY, (set, fallback) -> set.isEmpty() ? fallback : set);
         // Settings of somebody's real node would win over this one's file.
         builder.environment()
                 .keySet()

@@ -72,8 +72,9 @@ class CliReferenceTest {
             | `VARVE_OWNER` | The default of `--owner`. |
             | `VARVE_DEBUG` | If set, a failure also prints its stack trace, and libraries print their log messages. |
             | `VARVE_NODE_*` | [Node settings](node-settings.md), for `varve node`. Nodes of `varve local up` and `varve demo` inherit only `VARVE_NODE_LOG_LEVEL`. |
+            | `VARVE_MEMORY` | The memory of a node, such as `2g`. By default, it is a quarter of the machine's, from 768 MiB to 16 GiB, and 768 MiB for each local node. |
             | `VARVE_JAVA_OPTS` | Additional JVM options for nodes and all other commands. |
-            | `VARVE_JAVA_OPTS_NODE` | Additional JVM options for nodes only, including local ones. By default, a node has 256 MiB of heap and 256 MiB of direct memory. |
+            | `VARVE_JAVA_OPTS_NODE` | Additional JVM options for nodes only, including local ones. |
             | `VARVE_JAVA_OPTS_TOOLS` | Additional JVM options for every command except `varve node run`. |
             | `VARVE_BUILD` | For the `./varve` of a checkout: `auto` (the default) builds when the sources have changed, and `never` runs the last build. |
             | `JAVA_HOME` | The Java installation to use, version 17 or later (default: `java` on the `PATH`). |
