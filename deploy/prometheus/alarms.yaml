@@ -40,6 +40,20 @@ groups:
         expr: varve_disk_full == 1
         labels: {severity: page}
         annotations: {summary: "the disk of {{ $labels.instance }} is full, and the node rejects writes"}
+      - alert: VarveStateMemoryExhausted
+        expr: varve_state_memory_exhausted == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has no memory left for {{ $labels.share }}; raise VARVE_MEMORY, which state.memory.bytes follows"
+          holders: >-
+            {{ range printf `varve_state_memory_holder_bytes{job=%q, cluster=%q, namespace=%q, instance=%q, share=%q}`
+            $labels.job $labels.cluster $labels.namespace $labels.instance $labels.share | query | sortByLabel "holder" -}}
+            {{ .Labels.holder }}: {{ humanize1024 .Value }}B; {{ end }}
+      - alert: VarveDirectMemoryExhausted
+        expr: increase(varve_direct_memory_failed_allocations_total[5m]) > 0
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} has run out of direct memory; varve cluster health names what holds it; raise VARVE_MEMORY"}
       - alert: VarveMqttUnavailable
         expr: sum by (job, cluster, namespace) (rate(varve_mqtt_disconnects_total{reason="unavailable"}[3m])) > 0
         for: 5m
@@ -115,6 +129,12 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "clients are waiting for the {{ $labels.budget }} memory budget on {{ $labels.instance }}; varve cluster health names the largest holders"}
+      - alert: VarveStateMemoryFills
+        # Producers do not count, because they may fill whatever is free, and are evicted to make room.
+        expr: sum without (share) (varve_state_memory_used_bytes{share!="producers"}) / varve_state_memory_pool_bytes >= 0.8
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "stored state takes {{ humanizePercentage $value }} of state.memory.bytes on {{ $labels.instance }}; raise VARVE_MEMORY"}
       - alert: VarveDiskSlow
         expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_flush_duration_seconds_bucket[5m]))) > 0.5
         for: 5m

@@ -103,3 +103,34 @@ tests:
       - expr: count by (LABEL) (ALERTS)
         eval_time: 10m
         exp_samples: [{labels: '{LABEL="a"}', value: 8}]
+  - name: the memory alerts fire for an exhausted share and a failed allocation, but not for producers that are evicted
+    interval: 1m
+    input_series:
+      - {series: 'varve_state_memory_pool_bytes{LABEL="a", instance="1"}', values: 100x10}
+      - {series: 'varve_state_memory_used_bytes{LABEL="a", instance="1", share="groups"}', values: 50x10}
+      - {series: 'varve_state_memory_used_bytes{LABEL="a", instance="1", share="partitions"}', values: 30x10}
+      - {series: 'varve_state_memory_exhausted{LABEL="a", instance="1", share="groups"}', values: 1x10}
+      - {series: 'varve_state_memory_holder_bytes{LABEL="a", instance="1", share="groups", holder="x"}', values: 2048x10}
+      - {series: 'varve_state_memory_holder_bytes{LABEL="a", instance="1", share="groups", holder="y"}', values: 1024x10}
+      - {series: 'varve_direct_memory_failed_allocations_total{LABEL="a", instance="1"}', values: 0x8 1 1}
+      - {series: 'varve_state_memory_pool_bytes{LABEL="b", instance="1"}', values: 100x10}
+      - {series: 'varve_state_memory_used_bytes{LABEL="b", instance="1", share="groups"}', values: 10x10}
+      - {series: 'varve_state_memory_used_bytes{LABEL="b", instance="1", share="producers"}', values: 85x10}
+      - {series: 'varve_state_memory_exhausted{LABEL="b", instance="1", share="producers"}', values: 0x10}
+      - {series: 'varve_state_memory_holder_bytes{LABEL="b", instance="1", share="groups", holder="z"}', values: 1x10}
+      - {series: 'varve_direct_memory_failed_allocations_total{LABEL="b", instance="1"}', values: 0 3x9}
+    promql_expr_test:
+      - expr: count by (alertname, LABEL) (ALERTS{alertname=~".*Memory.*", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="VarveStateMemoryExhausted", LABEL="a"}', value: 1}
+          - {labels: '{alertname="VarveStateMemoryFills", LABEL="a"}', value: 1}
+          - {labels: '{alertname="VarveDirectMemoryExhausted", LABEL="a"}', value: 1}
+    alert_rule_test:
+      - alertname: VarveStateMemoryExhausted
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {LABEL: a, instance: "1", share: groups, severity: page}
+            exp_annotations:
+              summary: "1 has no memory left for groups; raise VARVE_MEMORY, which state.memory.bytes follows"
+              holders: "x: 2kiB; y: 1kiB; "

@@ -56,6 +56,7 @@ class MonitoringIT {
         Pattern.compile("varve_\\w+")
                 .matcher(Files.readString(PROMETHEUS.resolve("alarms.yaml")))
                 .results()
+                .filter(name -> !name.group().equals("varve_state_memory_holder_bytes")) // Healthy nodes lack it.
                 .forEach(name -> queries.add(name.group()));
 
         try (Shop shop = new Shop(nodes.client());

@@ -150,14 +150,18 @@ final class Explanations {
                 .flatMap(leader -> cluster.survey().report(leader).getProblemsList().stream())
                 .filter(NodeProblems::isExhaustedBudget)
                 .forEach(notices::add);
-        Stream<ClusterProblem> fullLeaders =
-                leaders.stream().filter(this::isDiskFull).map(leader -> fullLeader(name, all, leader));
+        MemoryProblems memory = MemoryProblems.of(
+                cluster, node -> all.stream().anyMatch(p -> p.replicas().contains(node)));
+        notices.addAll(memory.notices());
+        Stream<ClusterProblem> fullNodes = Stream.concat(
+                leaders.stream().filter(this::isDiskFull).map(leader -> fullLeader(name, all, leader)),
+                memory.problems().stream());
         Stream<ClusterProblem> slowNodes =
                 SlowNodeProblems.of(image, all::stream).filter(problem -> problem.getAffectedPartitions() > 0);
         return Futures.all(explained)
                 .thenApply(problems -> response(
                         summary(name, all, troubled.size()),
-                        Stream.concat(Stream.concat(fullLeaders, slowNodes), problems.stream())
+                        Stream.concat(Stream.concat(fullNodes, slowNodes), problems.stream())
                                 .toList(),
                         notices));
     }

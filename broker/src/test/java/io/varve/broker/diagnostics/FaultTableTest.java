@@ -16,7 +16,9 @@ import io.varve.metadata.command.CommandBody.SetBrokerDuty;
 import io.varve.metadata.command.CommandBody.SetSlowness;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.BrokerImage.Duty;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.Slowness;
 import io.varve.metadata.image.Slowness.Cause;
@@ -63,6 +65,7 @@ class FaultTableTest {
     private int leader = 1;
     private final List<CommandBody> commands = new ArrayList<>();
     private int quorumLeader = 1;
+    private int featureLevel = FeatureRange.SUPPORTED.max();
     private String recovery = "balanced";
     private ReplicaState.Builder follower = ReplicaState.newBuilder().setNodeId(3);
 
@@ -109,6 +112,12 @@ class FaultTableTest {
                         "DISK_FULL UNDER_REPLICATED",
                         "5 bytes free",
                         "larger disk"),
+                new Row(
+                        "out of direct memory, which breaks its link",
+                        t -> t.lag().breakLink(1, 3, "reset").lackMemory(3),
+                        "DIRECT_MEMORY_EXHAUSTED LINK_DOWN UNDER_REPLICATED",
+                        "direct memory",
+                        "VARVE_MEMORY"),
                 new Row("disk lost", t -> t.loseDisk(3, ""), "DISK_LOST", "node 3", "`varve quorum replace 3`"),
                 new Row(
                         "no quorum",
@@ -136,7 +145,8 @@ class FaultTableTest {
                         "slow disk",
                         t -> t.lag().slow(Cause.DISK),
                         "BROKER_SLOW",
-                        "node 3 has a slow disk: a flush took 150 ms, against 1.2 ms on other nodes; it is out of the ISR of 1",
+                        "node 3 has a slow disk: a flush took 150 ms, against 1.2 ms on other nodes; it is out of the"
+                                + " ISR of 1",
                         "check the disk of node 3"),
                 new Row(
                         "slow link of an ISR member",
@@ -253,6 +263,28 @@ class FaultTableTest {
     }
 
     @Test
+    void aLackOfMemoryIsOnlyANoticeUntilTheUpgradeIsFinished() {
+        featureLevel = FeatureRange.MEMORY_BOUNDS - 1;
+        lackMemory(3);
+
+        assertThat(health().getHealthy()).isTrue();
+        assertThat(List.of(health().getNoticesList(), topic().getNoticesList()))
+                .allSatisfy(notices -> assertThat(notices)
+                        .extracting(ClusterProblem::getReason)
+                        .contains("DIRECT_MEMORY_EXHAUSTED"));
+    }
+
+    @Test
+    void aTopicWhoseReplicasAreInSyncIsExplainedByTheMemoryOfItsNodes() {
+        lackMemory(3);
+        lackMemory(4);
+
+        assertThat(topic().getProblemsList())
+                .extracting(ClusterProblem::getSubject)
+                .containsExactly("broker=3");
+    }
+
+    @Test
     void shouldNameTheCommandForAPartitionThatWaitsForAnOperator() {
         leader = 0;
         isr = List.of();
@@ -306,6 +338,12 @@ class FaultTableTest {
         return this;
     }
 
+    private void lackMemory(int node) {
+        var problem = HealthCheck.problem(
+                "DIRECT_MEMORY_EXHAUSTED", "broker=" + node, "no direct memory", 0, 0, "raise VARVE_MEMORY");
+        reports.put(node, WELL.toBuilder().addMemoryProblems(problem).build());
+    }
+
     private void fillDisk(int node) {
         var disk = NodeDisk.newBuilder()
                 .setStatus(NodeDiskStatus.NODE_DISK_STATUS_FULL)
@@ -333,6 +371,7 @@ class FaultTableTest {
         var configs = new TreeMap<>(Map.of(TopicConfigCatalog.UNCLEAN_RECOVERY, recovery));
         image.plus(new TopicRecord(TestImage.topicId("orders"), "orders", configs, Durability.FLUSHED))
                 .partition("orders", leader, ALL, isr);
+        image.plus(new FeatureRecord(featureLevel));
         commands.forEach(command -> image.apply(MetadataCommand.unfenced(command)));
         var quorum = DescribeQuorumResponse.newBuilder().setLeader(quorumLeader).build();
         return new ClusterSnapshot(image.get(), Set.copyOf(ALL), quorum, new NodeSurvey(1, reports, errors));

@@ -121,8 +121,9 @@ final class ClusterRestart implements Callable<Integer> {
     private void restartAndAwait(NodeWatch nodes, NodeListing node) throws IOException, InterruptedException {
         long beganNanos = System.nanoTime();
         restart(node.getId());
-        String state =
-                awaitHealth(nodes, Optional.of(node)).getHealthy() ? "healthy" : "healthy, except for slow nodes,";
+        String state = awaitHealth(nodes, Optional.of(node)).getHealthy()
+                ? "healthy"
+                : "healthy, except for nodes that are slow or short of memory,";
         console.println("node " + node.getId() + " was restarted, and the cluster is " + state + " after "
                 + Units.seconds((System.nanoTime() - beganNanos) / 1e9));
     }

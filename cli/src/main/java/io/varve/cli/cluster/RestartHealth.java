@@ -6,14 +6,19 @@ import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.PartitionListing;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /** What the cluster's health means for a rolling restart. <i>Immutable.</i> */
 public record RestartHealth(DescribeClusterResponse health) {
-    /** Returns the first problem that a restart must wait for. A slow node is none, because it may stay slow. */
+    /** A slow node may stay slow, and the remedy for a lack of memory is a restart with more. */
+    private static final Set<String> TOLERATED =
+            Set.of("BROKER_SLOW", "STATE_MEMORY_EXHAUSTED", "DIRECT_MEMORY_EXHAUSTED");
+
+    /** Returns the first problem that a restart must wait for. */
     Optional<String> obstacle() {
         return health.getProblemsList().stream()
-                .filter(problem -> !problem.getReason().equals("BROKER_SLOW"))
+                .filter(problem -> !TOLERATED.contains(problem.getReason()))
                 .map(ClusterProblem::getMessage)
                 .findFirst();
     }
@@ -24,7 +29,9 @@ public record RestartHealth(DescribeClusterResponse health) {
         if (hasNotice(nodeId, "BROKER_LEAVING")
                 || isDrained(nodeId)
                 || obstacle().isPresent()
-                || health.getProblemsList().stream().allMatch(slow -> isAbout(slow, nodeId))) {
+                || health.getProblemsList().stream()
+                        .filter(problem -> problem.getReason().equals("BROKER_SLOW"))
+                        .allMatch(slow -> isAbout(slow, nodeId))) {
             return false;
         }
         List<PartitionListing> listed = partitions.get();

@@ -33,6 +33,19 @@ class RestartHealthTest {
     }
 
     @Test
+    void aLackOfMemoryNeitherBlocksARestartNorCausesADrain() {
+        health.clearProblems()
+                .addProblems(about(2, "STATE_MEMORY_EXHAUSTED"))
+                .addProblems(about(3, "DIRECT_MEMORY_EXHAUSTED"))
+                .getPartitionsBuilder()
+                .setTotal(2);
+        var restart = new RestartHealth(health.build());
+
+        assertThat(restart.obstacle()).isEmpty();
+        assertThat(restart.needsDrain(1, () -> partition(2, 1, 2, 3))).isFalse();
+    }
+
+    @Test
     void shouldDrainNeitherTheSlowNodeNorOneThatIsBeingDecommissioned() {
         var restart =
                 new RestartHealth(health.addNotices(about(2, "BROKER_LEAVING")).build());

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.coordinator.PartitionCoordinatorLog;
@@ -14,6 +13,7 @@ import io.varve.group.GroupSettings;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.proto.v1.GroupDescription;
+import io.varve.transport.DirectMemory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -51,10 +51,7 @@ final class GroupsStep implements NodeStep {
                 base.config().identity().id(),
                 base.metadata().source()::image,
                 partition -> new PartitionCoordinatorLog(
-                        partition,
-                        PooledByteBufAllocator.DEFAULT,
-                        System::nanoTime,
-                        PartitionCoordinatorLog.WINDOW_BYTES));
+                        partition, DirectMemory.ALLOCATOR, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES));
     }
 
     /** What partitions tell when they begin or cease to lead. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.coordinator.PartitionCoordinatorLog;
 import io.varve.broker.data.AppendGate;
@@ -21,6 +20,7 @@ import io.varve.node.peer.GrpcMqttNetwork;
 import io.varve.node.peer.MqttLinkGrpcService;
 import io.varve.node.peer.PeerChannels;
 import io.varve.pubsub.MqttNode;
+import io.varve.transport.DirectMemory;
 import java.security.SecureRandom;
 import java.util.Objects;
 import java.util.UUID;
@@ -59,7 +59,7 @@ final class MqttStep implements NodeStep {
         var network = new GrpcMqttNetwork(
                 to -> base.peers().channels().channel(to, PeerChannels.Use.MQTT), QUEUED_FRAME_BYTES_MAX);
         var logs = new PartitionLogs(
-                replicas, this::maxBatchBytes, disk, PooledByteBufAllocator.DEFAULT, System::nanoTime, parsers);
+                replicas, this::maxBatchBytes, disk, DirectMemory.ALLOCATOR, System::nanoTime, parsers);
         MqttNode cores = new MqttNode(
                 self,
                 new SecureRandom().nextLong(),
@@ -72,10 +72,7 @@ final class MqttStep implements NodeStep {
                 self,
                 base.metadata().source()::image,
                 partition -> new PartitionCoordinatorLog(
-                        partition,
-                        PooledByteBufAllocator.DEFAULT,
-                        System::nanoTime,
-                        PartitionCoordinatorLog.WINDOW_BYTES));
+                        partition, DirectMemory.ALLOCATOR, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES));
         metrics.collect(new MqttGauges(cores::status, base.config().mqtt()));
         base.peers().listener().add(new MqttLinkGrpcService(cores::receive, cores.runtime()::execute));
     }

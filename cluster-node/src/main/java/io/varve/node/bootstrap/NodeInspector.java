@@ -10,6 +10,7 @@ import io.varve.broker.inspection.QuorumDescriptions;
 import io.varve.metadata.MetadataRejection;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.NodeSetting;
+import io.varve.node.health.MemoryWatch;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.inspection.SettingDescriptions;
 import io.varve.node.metrics.NodeMetrics;
@@ -52,6 +53,7 @@ final class NodeInspector implements LocalNodeState {
     private final NodeMetrics metrics;
     private final List<ConfigValue> settings;
     private final List<MemoryBudget> budgets;
+    private final MemoryWatch memory;
 
     NodeInspector(
             CoreSteps base,
@@ -60,7 +62,9 @@ final class NodeInspector implements LocalNodeState {
             NodeHealth health,
             NodeMetrics metrics,
             List<NodeSetting> settings,
-            List<MemoryBudget> budgets) {
+            List<MemoryBudget> budgets,
+            MemoryWatch memory) {
+        this.memory = memory;
         this.budgets = budgets;
         this.base = base;
         this.config = base.config();
@@ -155,6 +159,7 @@ final class NodeInspector implements LocalNodeState {
                 .setDisk(disk())
                 .setTraffic(metrics.traffic())
                 .addAllLinkFailures(health.linkFailures())
+                .addAllMemoryProblems(memory.problems())
                 .setMetadataAgeMs(metadataAge().orElse(Duration.ZERO).toMillis())
                 .setActiveController(base.controller().isActive());
         health.warnings()

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.ResignLeadership;
@@ -21,6 +20,7 @@ import io.varve.replication.ReplicaProbe;
 import io.varve.replication.port.Resignation;
 import io.varve.replication.producer.ProducerMemory;
 import io.varve.storage.LogId;
+import io.varve.transport.DirectMemory;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -101,7 +101,7 @@ final class PartitionsStep implements NodeStep {
         PartitionRuntime runtime = new PartitionRuntime(
                 base.threads().loops(),
                 base.threads().coldReads(),
-                PooledByteBufAllocator.DEFAULT,
+                DirectMemory.ALLOCATOR,
                 new News(resignations, coordinators),
                 new Facts(),
                 push.push(),

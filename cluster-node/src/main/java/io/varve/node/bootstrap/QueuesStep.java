@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.Broker;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
@@ -26,6 +25,7 @@ import io.varve.node.peer.QueueStateGrpcService;
 import io.varve.queue.QueueCoordinator;
 import io.varve.queue.core.QueuePartition;
 import io.varve.queue.state.QueueStates;
+import io.varve.transport.DirectMemory;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -67,10 +67,7 @@ final class QueuesStep implements NodeStep {
                 base.config().identity().id(),
                 base.metadata().source()::image,
                 partition -> new PartitionCoordinatorLog(
-                        partition,
-                        PooledByteBufAllocator.DEFAULT,
-                        System::nanoTime,
-                        PartitionCoordinatorLog.WINDOW_BYTES),
+                        partition, DirectMemory.ALLOCATOR, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES),
                 base.threads().calls());
     }
 

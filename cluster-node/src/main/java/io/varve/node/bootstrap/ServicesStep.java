@@ -20,11 +20,13 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.NodeSetting;
+import io.varve.node.health.MemoryWatch;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.inspection.InspectionServices;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.proto.Release;
+import io.varve.transport.DirectMemory;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -43,10 +45,12 @@ final class ServicesStep implements NodeStep {
     private final NodeHealth health;
     private final NodeMetrics metrics;
     private final List<NodeSetting> settings;
+    private final MemoryWatch memory;
     private @Nullable PublicServices set;
     private @Nullable Broker broker;
     private @Nullable Devices devices;
     private Runnable stopHistory = () -> {};
+    private Runnable stopMemoryReports = () -> {};
 
     /** @param settings what the node was started with, for people */
     ServicesStep(
@@ -67,6 +71,8 @@ final class ServicesStep implements NodeStep {
         this.health = health;
         this.metrics = metrics;
         this.settings = settings;
+        this.memory = new MemoryWatch(
+                config.identity().id(), base.threads().stateMemory(), DirectMemory::failures, System::nanoTime);
     }
 
     @Override
@@ -87,8 +93,9 @@ final class ServicesStep implements NodeStep {
         InternalTopicCreator offsetsTopic = groups.offsetsTopic();
         LocalGroups localGroups = groups.local(transactions.transactions().admissions());
         DataPlane data = DataPlanes.create(base, lookup, transactions, disk, metrics);
-        LocalNodeState local =
-                new NodeInspector(base, partitions.partitions(), disk, health, metrics, settings, data.budgets());
+        stopMemoryReports = MemoryReports.start(memory, base, data.budgets(), metrics);
+        LocalNodeState local = new NodeInspector(
+                base, partitions.partitions(), disk, health, metrics, settings, data.budgets(), memory);
         AdminContext context =
                 new AdminContext(profile(), image, base.controller().controller(), local, peers, calls);
         broker = Broker.create(
@@ -162,6 +169,7 @@ final class ServicesStep implements NodeStep {
     @Override
     public void stop() {
         stopHistory.run();
+        stopMemoryReports.run();
         endStreams();
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.coordinator.PartitionCoordinatorLog;
 import io.varve.broker.peer.PeerCalls;
@@ -22,6 +21,7 @@ import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.replication.Partition;
 import io.varve.replication.Role;
 import io.varve.transaction.machine.TransactionSettings;
+import io.varve.transport.DirectMemory;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -73,10 +73,7 @@ final class TransactionsStep implements NodeStep {
                 producerIds::next,
                 observer,
                 partition -> new PartitionCoordinatorLog(
-                        partition,
-                        PooledByteBufAllocator.DEFAULT,
-                        System::nanoTime,
-                        PartitionCoordinatorLog.WINDOW_BYTES));
+                        partition, DirectMemory.ALLOCATOR, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES));
         transactions = started;
         observer.bind(started.coordinator());
         base.peers()

@@ -74,6 +74,7 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
         root.addAppender(queue);
         own.setLevel(Level.INFO);
         context.getLogger(AuditLog.NAME).setLevel(Level.INFO);
+        context.addTurboFilter(new AllocationFailureFilter());
         quietRatis(context);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }

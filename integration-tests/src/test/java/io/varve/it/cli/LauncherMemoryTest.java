@@ -23,9 +23,9 @@ class LauncherMemoryTest {
             Path.of("../distribution/src/main/dist/bin/varve").toAbsolutePath();
 
     private static final String CAT = """
-            #!/bin/sh
-            for file; do [ "$file" = -- ] || /bin/cat "$MACHINE$file"; done
-            """;
+        #!/bin/sh
+        for file; do [ "$file" = -- ] || /bin/cat "$MACHINE$file"; done
+        """;
 
     @TempDir
     private Path machine = Path.of("");
@@ -45,14 +45,31 @@ class LauncherMemoryTest {
 
     @BeforeEach
     void createMachine() throws IOException {
-        assertThat(write("bin/java", "#!/bin/sh\nprintf '%s\\n' \"$@\"").toFile().setExecutable(true)).isTrue();
+        assertThat(write("bin/java", "#!/bin/sh\nprintf '%s\\n' \"$@\"")
+                        .toFile()
+                        .setExecutable(true))
+                .isTrue();
         assertThat(write("bin/cat", CAT).toFile().setExecutable(true)).isTrue();
         write("proc/self/cgroup", "0::/");
         install(128);
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"2g", "2G", "2GB", "2Gi", "2GiB", "2 GiB", "2.0g", "02g", "2048m", "2048Mi", "2097152k", "2147483648"})
+    @ValueSource(
+            strings = {
+                "2g",
+                "2G",
+                "2GB",
+                "2Gi",
+                "2GiB",
+                "2 GiB",
+                "2.0g",
+                "02g",
+                "2048m",
+                "2048Mi",
+                "2097152k",
+                "2147483648"
+            })
     void everySpellingOfASizeMeansTheSame(String size) throws Exception {
         variables.put("VARVE_MEMORY", size);
 
@@ -70,7 +87,14 @@ class LauncherMemoryTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
-            value = {"lots|not a size", "-2g|not a size", "1,5g|not a size", "50%|not a size", "2048|at least 512 MiB", "511m|at least 512 MiB"})
+            value = {
+                "lots|not a size",
+                "-2g|not a size",
+                "1,5g|not a size",
+                "50%|not a size",
+                "2048|at least 512 MiB",
+                "511m|at least 512 MiB"
+            })
     void aWrongSizeIsAConfigurationError(String size, String complaint) throws Exception {
         variables.put("VARVE_MEMORY", size);
 
@@ -138,7 +162,8 @@ class LauncherMemoryTest {
 
     private void assertLimits(String heap, String direct) throws IOException, InterruptedException {
         Run run = run();
-        assertThat(List.of(run.last("-Xmx"), run.last("-XX:MaxDirectMemorySize="))).containsExactly(heap, direct);
+        assertThat(List.of(run.last("-Xmx"), run.last("-XX:MaxDirectMemorySize=")))
+                .containsExactly(heap, direct);
         assertThat(run.lines()).contains("-XX:+ExplicitGCInvokesConcurrent");
     }
 

@@ -125,6 +125,11 @@ public final class StateMemory {
         refusals.incrementAndGet(share.ordinal());
     }
 
+    /** How often the growth of a share was refused since the node started. */
+    public long refusals(StateShare share) {
+        return refusals.get(share.ordinal());
+    }
+
     /** The first part of the error for a client whose growth was refused; the caller appends the remedy. */
     public String describeFull(StateShare share) {
         return "the node's memory for %s is full (%d of %d bytes)"

@@ -27,7 +27,8 @@ final class ConnectionLog {
 
     private static boolean passOn(LogRecord line) {
         Throwable cause = line.getThrown();
-        if (LOG.isDebugEnabled()) {
+        // The node reports a lack of direct memory as an error of its own, which says what holds the memory.
+        if (DirectMemory.countIfFailure(cause) || LOG.isDebugEnabled()) {
             LOG.debug("closed a connection", cause);
         } else {
             LOG.info("closed a connection: {}", cause == null ? line.getMessage() : cause.toString());

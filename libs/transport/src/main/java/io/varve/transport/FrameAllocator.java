@@ -3,7 +3,6 @@ package io.varve.transport;
 
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.util.concurrent.FastThreadLocal;
 import org.jspecify.annotations.Nullable;
 
@@ -43,16 +42,16 @@ final class FrameAllocator extends AbstractByteBufAllocator {
 
     @Override
     protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
-        return PooledByteBufAllocator.DEFAULT.heapBuffer(initialCapacity, maxCapacity);
+        return DirectMemory.ALLOCATOR.heapBuffer(initialCapacity, maxCapacity);
     }
 
     @Override
     protected ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
-        return PooledByteBufAllocator.DEFAULT.directBuffer(initialCapacity, maxCapacity);
+        return DirectMemory.ALLOCATOR.directBuffer(initialCapacity, maxCapacity);
     }
 
     @Override
     public boolean isDirectBufferPooled() {
-        return PooledByteBufAllocator.DEFAULT.isDirectBufferPooled();
+        return DirectMemory.ALLOCATOR.isDirectBufferPooled();
     }
 }

@@ -286,6 +286,7 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        DirectMemory.countIfFailure(cause);
         refuse(cause.toString());
         var unused = ctx.close();
     }

@@ -18,6 +18,7 @@ import io.varve.broker.mqtt.device.Devices;
 import io.varve.broker.security.ClientText;
 import io.varve.mqtt.connection.ConnectionCore;
 import io.varve.mqtt.connection.Wire;
+import io.varve.transport.DirectMemory;
 import io.varve.transport.SocketServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -87,6 +88,7 @@ final class ChannelWire extends ChannelInboundHandlerAdapter implements Wire {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        DirectMemory.countIfFailure(cause);
         if (cause instanceof IOException) {
             execute(core::endOfInput);
             return;

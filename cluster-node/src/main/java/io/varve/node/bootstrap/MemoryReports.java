@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.bootstrap;
+
+import static io.varve.node.health.MemoryWatch.size;
+
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.util.internal.PlatformDependent;
+import io.varve.broker.data.MemoryBudget;
+import io.varve.node.health.MemoryWatch;
+import io.varve.node.metrics.MemoryMetrics;
+import io.varve.node.metrics.NodeMetrics;
+import io.varve.storage.Chunk;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Connects the node's {@link MemoryWatch} with the holders of direct memory, the metrics and the timer. */
+final class MemoryReports {
+    private MemoryReports() {}
+
+    /** Returns what stops the periodic check. */
+    static Runnable start(MemoryWatch watch, CoreSteps base, List<MemoryBudget> budgets, NodeMetrics metrics) {
+        long limitBytes = PlatformDependent.maxDirectMemory();
+        watch.addDirectHolder(() -> "%s of %s are in use, of which the buffer pool has reserved %s"
+                .formatted(
+                        size(directUsedBytes()),
+                        size(limitBytes),
+                        size(PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory())));
+        watch.addDirectHolder(() -> "batches hold %s, including the tail cache (tail.cache.bytes is %s)"
+                .formatted(size(Chunk.openBytes()), size(base.config().memory().tailCacheBytes())));
+        budgets.forEach(budget -> watch.addDirectHolder(() -> describe(budget.usage())));
+        metrics.collect(
+                new MemoryMetrics(base.threads().stateMemory(), watch, MemoryReports::directUsedBytes, limitBytes));
+        return base.threads().timer().every("checking the node's memory", MemoryWatch.TICK, watch::log);
+    }
+
+    private static String describe(MemoryBudget.Usage budget) {
+        String holders =
+                budget.largest().stream().map(MemoryBudget.Holder::client).collect(Collectors.joining(", "));
+        return "the %s budget holds %s of %s (%s)%s"
+                .formatted(
+                        budget.kind().label(),
+                        size(budget.usedBytes()),
+                        size(budget.limitBytes()),
+                        budget.kind().setting(),
+                        holders.isEmpty() ? "" : ", most of all for " + holders);
+    }
+
+    /** The JVM compares the buffers' capacity with its limit. */
+    private static long directUsedBytes() {
+        return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+                .filter(pool -> pool.getName().equals("direct"))
+                .mapToLong(BufferPoolMXBean::getTotalCapacity)
+                .sum();
+    }
+}

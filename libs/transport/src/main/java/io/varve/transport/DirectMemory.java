@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.transport;
+
+import io.netty.buffer.AbstractByteBufAllocator;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
+import java.util.Collections;
+import java.util.Set;
+import java.util.WeakHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the failed allocations of direct memory. The count belongs to the process, as the JVM's limit does. The JVM has no hook for such a
+ * failure, so {@link #ALLOCATOR} counts its own, and code that handles the errors of libraries calls {@link #countIfFailure}. <i>Thread-safe.</i>
+ */
+public final class DirectMemory {
+    /** Netty's default pool. A failure is counted even if the caller discards it. */
+    public static final ByteBufAllocator ALLOCATOR = counting(PooledByteBufAllocator.DEFAULT);
+
+    private static final int CAUSES_MAX = 16;
+
+    /** One error may be seen several times on its way up. This set also guards the writes of {@link #failures}. */
+    private static final Set<Throwable> COUNTED = Collections.newSetFromMap(new WeakHashMap<>());
+
+    private static volatile Failures failures = new Failures(0, null); // volatile: read without the lock
+
+    /** @param latest null while the count is zero */
+    public record Failures(long count, @Nullable Throwable latest) {}
+
+    private DirectMemory() {}
+
+    public static Failures failures() {
+        return failures;
+    }
+
+    /** Returns whether a failed allocation of direct memory is among {@code thrown} and its causes, and counts it unless it was counted before. */
+    public static boolean countIfFailure(@Nullable Throwable thrown) {
+        Throwable cause = thrown;
+        for (int depth = 0; cause != null && depth < CAUSES_MAX; depth++) {
+            if (isFailure(cause)) {
+                synchronized (COUNTED) {
+                    if (COUNTED.add(cause)) {
+                        failures = new Failures(failures.count() + 1, cause);
+                    }
+                }
+                return true;
+            }
+            cause = cause.getCause();
+        }
+        return false;
+    }
+
+    /** The JDK's error has no class of its own, and Netty's exists twice, because Ratis has its own copy of Netty. */
+    private static boolean isFailure(Throwable cause) {
+        if (!(cause instanceof OutOfMemoryError)) {
+            return false;
+        }
+        String message = String.valueOf(cause.getMessage());
+        return message.contains("direct buffer memory") || message.contains("direct memory");
+    }
+
+    static ByteBufAllocator counting(ByteBufAllocator pool) {
+        return new AbstractByteBufAllocator(true) {
+            @Override
+            protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
+                return pool.heapBuffer(initialCapacity, maxCapacity);
+            }
+
+            @Override
+            protected ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
+                try {
+                    return pool.directBuffer(initialCapacity, maxCapacity);
+                } catch (OutOfMemoryError e) {
+                    countIfFailure(e);
+                    throw e;
+                }
+            }
+
+            @Override
+            public boolean isDirectBufferPooled() {
+                return pool.isDirectBufferPooled();
+            }
+        };
+    }
+}
