@@ -120,8 +120,8 @@ public final class MemoryWatch {
     public boolean isExhausted(StateShare share) {
         long used = memory.usedBytes(share);
         long limit = memory.limitBytes(share);
-        // Producers are evicted at their limit, so it is normal for them to be a little above it.
-        long tolerated = share == StateShare.PRODUCERS ? limit + limit / 10 : limit;
+        // Producers fill their share by design, and temporary copies of their state may exceed it by this much.
+        long tolerated = share == StateShare.PRODUCERS ? limit + memory.guaranteedBytes() : limit;
         // A share that is half empty has been cleaned up, or it has refused only a request of absurd size.
         return shares.get(share.ordinal())
                 .update(nanoTime.getAsLong(), memory.refusals(share), used >= limit / 2, used > tolerated);
