@@ -40,6 +40,7 @@ public final class GroupLagSampler extends Sampler<GroupDescription> {
                 .thenCompose(list -> local.describe(list.getGroupsList().stream()
                         .map(GroupListing::getGroup)
                         .sorted()
+                        .limit(OFFSETS_MAX)
                         .toList()))
                 .thenCompose(described -> lags.fill(bounded(described), Caller.DEFAULT_TIMEOUT));
     }

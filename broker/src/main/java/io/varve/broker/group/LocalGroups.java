@@ -11,6 +11,7 @@ import io.varve.group.GroupClient;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
 import io.varve.group.TransactionalProducer;
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardGroupCallRequest;
 import io.varve.proto.internal.v1.ForwardGroupCallResponse;
 import io.varve.proto.v1.CommitOffsetsRequest;
@@ -194,9 +195,20 @@ public final class LocalGroups {
         });
     }
 
-    /** Returns one description per group, in the same order and without lag. */
+    /** Returns one description per group, in the same order and without lag. Groups beyond {@link BoundedReads#OFFSETS_MAX} have an error. */
     CompletableFuture<List<GroupDescription>> describe(List<String> groups) {
-        return Futures.all(groups.stream().map(this::describe).toList());
+        Error tooMany = ErrorReasons.error(
+                ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+                "the groups in this request have more than " + BoundedReads.OFFSETS_MAX + " offsets on node "
+                        + topic.self() + "; describe the remaining groups in another request");
+        return BoundedReads.each(
+                groups,
+                some -> Futures.all(some.stream().map(this::describe).toList()),
+                described -> described.getOffsetsCount() + 1,
+                group -> GroupDescription.newBuilder()
+                        .setGroup(group)
+                        .setError(tooMany)
+                        .build());
     }
 
     private CompletableFuture<GroupDescription> describe(String group) {

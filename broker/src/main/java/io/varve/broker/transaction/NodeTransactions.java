@@ -8,6 +8,7 @@ import io.varve.broker.peer.PeerCalls;
 import io.varve.coordinator.CoordinatorLog;
 import io.varve.group.GroupCoordinator;
 import io.varve.loop.LoopThread;
+import io.varve.memory.StateMemory;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.internal.v1.ForwardTransactionCallRequest;
 import io.varve.proto.internal.v1.ForwardTransactionCallResponse;
@@ -45,12 +46,15 @@ public final class NodeTransactions implements AutoCloseable {
     private final LocalTransactions local;
     private final WriteAdmissions admissions;
 
+    /** @param memory is charged for the transactional ids */
+    public record Limits(TransactionSettings settings, StateMemory memory) {}
+
     /**
      * @param replicas returns this node's replica of a partition, or null
      * @param logs wraps a partition of the coordinator's topic that this node leads
      */
     public NodeTransactions(
-            TransactionSettings settings,
+            Limits limits,
             Supplier<MetadataImage> image,
             PeerCalls peers,
             BiFunction<UUID, Integer, @Nullable Partition> replicas,
@@ -66,7 +70,8 @@ public final class NodeTransactions implements AutoCloseable {
                 (shard, epoch, marker, position) -> groups.get().writeMarker(shard, epoch, marker, position),
                 System::nanoTime);
         this.coordinator = new TransactionCoordinator(
-                settings,
+                limits.settings(),
+                limits.memory(),
                 producerIds,
                 new MarkerRoutes(image, peers, markers),
                 observer,

@@ -44,7 +44,10 @@ final class GroupsStep implements NodeStep {
     @Override
     public void start() {
         GroupCoordinator started = new GroupCoordinator(
-                base.config().groups(), LoopThread.factory(), (doing, cause) -> LOG.error("{} failed", doing, cause));
+                base.config().groups(),
+                base.threads().stateMemory(),
+                LoopThread.factory(),
+                (doing, cause) -> LOG.error("{} failed", doing, cause));
         coordinator = started;
         led = new InternalTopic(
                 started.runtime(),

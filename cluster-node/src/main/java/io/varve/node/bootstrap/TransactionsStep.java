@@ -65,7 +65,8 @@ final class TransactionsStep implements NodeStep {
                 base.config().identity().id(), node -> channels.channel(node, PeerChannels.Use.CALLS));
         TransactionMetrics observer = new TransactionMetrics(metrics.registry());
         NodeTransactions started = new NodeTransactions(
-                base.config().cluster().transactions(),
+                new NodeTransactions.Limits(
+                        base.config().cluster().transactions(), base.threads().stateMemory()),
                 base.metadata().source()::image,
                 peers,
                 this::replica,

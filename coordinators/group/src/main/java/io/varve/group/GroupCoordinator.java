@@ -3,6 +3,7 @@ package io.varve.group;
 
 import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.Reply;
 import io.varve.coordinator.core.Step;
@@ -10,6 +11,8 @@ import io.varve.group.machine.KafkaGroups;
 import io.varve.group.machine.KafkaMachines;
 import io.varve.group.machine.KafkaTransactionalOffsets;
 import io.varve.loop.Loop;
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
@@ -67,12 +70,20 @@ public final class GroupCoordinator implements AutoCloseable {
     private final StableReads stableReads;
     private final BoundedWaits<CompletableFuture<Done>> markers;
 
-    /** @param onFailure receives unexpected exceptions, with a description of the failed activity */
+    /** Creates a coordinator that never refuses state for lack of memory. */
     public GroupCoordinator(GroupSettings settings, Loop.Factory loops, BiConsumer<String, Throwable> onFailure) {
-        this.machines = new KafkaMachines(settings, group -> sessions().groupChanged(group));
+        this(settings, StateMemory.unbounded(), loops, onFailure);
+    }
+
+    /** @param onFailure receives unexpected exceptions, with a description of the failed activity */
+    public GroupCoordinator(
+            GroupSettings settings, StateMemory pool, Loop.Factory loops, BiConsumer<String, Throwable> onFailure) {
+        CoordinatorMemory memory = new CoordinatorMemory(pool, StateShare.GROUPS);
+        this.machines = new KafkaMachines(settings, memory, group -> sessions().groupChanged(group));
         this.runtime = new Coordinator<>(
                 GroupSettings.TOPIC,
                 machines::machine,
+                memory,
                 loops,
                 () -> sessions().endOfTurn(),
                 error -> sessions().endAll(error),

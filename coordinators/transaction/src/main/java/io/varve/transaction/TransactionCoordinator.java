@@ -3,11 +3,14 @@ package io.varve.transaction;
 
 import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.Reply;
 import io.varve.coordinator.core.Step;
 import io.varve.coordinator.core.Timers;
 import io.varve.loop.Loop;
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.proto.v1.EndCause;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -43,6 +46,7 @@ public final class TransactionCoordinator implements AutoCloseable {
     private final TransactionSettings settings;
     private final Supplier<CompletableFuture<Long>> producerIds;
     private final TransactionObserver observer;
+    private final CoordinatorMemory memory;
     private final Coordinator<TransactionMachine> runtime;
     private final MarkerSender markers;
     private final ParkedCalls parked;
@@ -54,22 +58,30 @@ public final class TransactionCoordinator implements AutoCloseable {
      */
     public TransactionCoordinator(
             TransactionSettings settings,
+            StateMemory pool,
             Supplier<CompletableFuture<Long>> producerIds,
             MarkerPort cluster,
             TransactionObserver observer,
             Loop.Factory loops,
             BiConsumer<String, Throwable> onFailure) {
         this.settings = settings;
+        this.memory = new CoordinatorMemory(pool, StateShare.TRANSACTIONS);
         this.producerIds = producerIds;
         this.observer = observer;
         this.runtime = new Coordinator<>(
-                TransactionSettings.TOPIC, this::newMachine, loops, this::endOfTurn, isolation -> {}, onFailure);
+                TransactionSettings.TOPIC,
+                this::newMachine,
+                memory,
+                loops,
+                this::endOfTurn,
+                isolation -> {},
+                onFailure);
         this.markers = new MarkerSender(runtime.loop(), cluster);
         this.parked = new ParkedCalls(runtime.loop());
     }
 
     private TransactionMachine newMachine(int shard, Timers timers) {
-        return new TransactionMachine(settings, runtime.epoch(shard), timers, new Port());
+        return new TransactionMachine(settings, runtime.epoch(shard), timers, new Port(), memory);
     }
 
     private void endOfTurn() {

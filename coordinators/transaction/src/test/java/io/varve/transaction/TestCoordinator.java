@@ -7,6 +7,7 @@ import io.varve.coordinator.CoordinatorLog;
 import io.varve.coordinator.ManualLoop;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.TopicsView;
+import io.varve.memory.StateMemory;
 import io.varve.proto.internal.v1.Marker;
 import io.varve.proto.internal.v1.MarkerResult;
 import io.varve.proto.internal.v1.WriteMarkersRequest;
@@ -63,8 +64,13 @@ final class TestCoordinator implements MarkerPort {
     private int epoch;
 
     TestCoordinator(TransactionSettings settings) {
+        this(settings, StateMemory.unbounded());
+    }
+
+    TestCoordinator(TransactionSettings settings, StateMemory pool) {
         coordinator = new TransactionCoordinator(
                 settings,
+                pool,
                 () -> CompletableFuture.completedFuture(nextProducerId++),
                 this,
                 TransactionObserver.NONE,

@@ -6,7 +6,10 @@ import static io.varve.transaction.TestCoordinator.ID;
 import static io.varve.transaction.TestCoordinator.SECOND;
 import static io.varve.transaction.TestCoordinator.TIMEOUT_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.coordinator.v1.StoredProducer;
 import io.varve.proto.coordinator.v1.TransactionRecord;
@@ -110,7 +113,8 @@ class TransactionCoordinatorTest {
         Error refusal = node.refusal(node.commit(zombie));
         assertThat(refusal.getMessage())
                 .isEqualTo(
-                        "another producer has taken over transactional id billing: it is producer 100 in epoch 2, and this is producer 100 in epoch 0");
+                        "another producer has taken over transactional id billing: it is producer 100 in epoch 2, and"
+                                + " this is producer 100 in epoch 0");
         assertThat(refusal.getOutcome()).isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
         assertThat(List.of(
                         coordinator.init(ID, TIMEOUT_MILLIS, zombie),
@@ -230,8 +234,8 @@ class TransactionCoordinatorTest {
 
         assertThat(coordinator.openTransactions()).isZero();
         assertThat(node.refusal(node.commit(producer)).getMessage())
-                .isEqualTo(
-                        "the transaction of billing was aborted because it was open for longer than its timeout of 10000 ms");
+                .isEqualTo("the transaction of billing was aborted because it was open for longer than its timeout of"
+                        + " 10000 ms");
         node.get(node.write(node.get(coordinator.end(ID, producer, false, true)), FIRST));
     }
 
@@ -415,6 +419,28 @@ class TransactionCoordinatorTest {
 
         assertThat(page(small, "")).containsExactly(ID, others.get(1));
         assertThat(page(small, others.get(1))).containsExactly(others.get(2));
+    }
+
+    @Test
+    void shouldRefuseNewIdsWithoutMemoryUntilOneHasBeenIdleForAnHour() {
+        StateMemory pool = new StateMemory(1 << 20);
+        TestCoordinator full = new TestCoordinator(TransactionSettings.DEFAULT, pool);
+        String other = IntStream.range(0, 1000)
+                .mapToObj(number -> "job-" + number)
+                .filter(id -> TransactionSettings.TOPIC.shardOf(id) == TestCoordinator.SHARD)
+                .findFirst()
+                .orElseThrow();
+        full.init();
+        pool.open(StateShare.TRANSACTIONS, "other shards").set(1 << 20);
+
+        var refused = full.coordinator.init(other, TIMEOUT_MILLIS, null);
+        full.settle();
+        assertThatThrownBy(() -> refused.getNow(null)).hasMessageContaining("memory for transactions is full");
+        full.init(); // An existing id passes.
+
+        full.advance(3_600_001);
+        full.get(full.coordinator.init(other, TIMEOUT_MILLIS, null));
+        assertThat(page(full, "")).containsExactly(other);
     }
 
     private static List<String> page(TestCoordinator node, String after) {

@@ -21,6 +21,8 @@ final class KafkaErrors {
             return question.get();
         } catch (WrongGroupTypeException e) {
             throw new CoordinatorException(e.error());
+        } catch (GroupAdmission.NoMemoryException e) {
+            throw new CoordinatorException(e.error());
         } catch (ApiException e) {
             throw new CoordinatorException(error(group, Errors.forException(e), String.valueOf(e.getMessage())));
         }

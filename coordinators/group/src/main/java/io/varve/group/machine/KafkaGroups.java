@@ -2,6 +2,7 @@
 package io.varve.group.machine;
 
 import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.Entry;
 import io.varve.coordinator.core.MarkerEntry;
@@ -75,6 +76,8 @@ public final class KafkaGroups implements StateMachine {
     private final GroupCoordinatorShard groups;
     private final OffsetProducers producers;
     private final ShareGroups shares;
+    private final GroupHeap heap;
+    private final GroupAdmission admission;
     private final ReadablePatterns patterns = new ReadablePatterns(snapshots);
     /** Topics in which some group may have a position, by what they were called. */
     private final Map<Uuid, String> read = new HashMap<>();
@@ -87,13 +90,26 @@ public final class KafkaGroups implements StateMachine {
             Timers timers,
             Consumer<String> onGroupChanged,
             Map<Long, CoordinatorPosition> admitted,
-            Supplier<QueueConfigs> queues) {
+            Supplier<QueueConfigs> queues,
+            CoordinatorMemory memory) {
         this.shares = new ShareGroups(this, snapshots, timers, queues);
         this.producers = new OffsetProducers(name, admitted);
         this.timers = timers;
         this.onGroupChanged = onGroupChanged;
         this.name = name;
         this.groups = made.apply(snapshots).apply(new KafkaTimers(timers, result -> step(result, Done.DONE)));
+        KafkaState state = new KafkaState(groups);
+        this.heap = new GroupHeap(state, snapshots, timers);
+        this.admission = new GroupAdmission(state, heap, memory);
+    }
+
+    GroupAdmission admission() {
+        return admission;
+    }
+
+    @Override
+    public long heapBytes() {
+        return heap.bytes();
     }
 
     GroupCoordinatorShard shard() {
@@ -161,15 +177,15 @@ public final class KafkaGroups implements StateMachine {
     }
 
     private void replay(long offset, TransactionMarker marker, CoordinatorPosition position) {
-        groups.replayEndTransactionMarker(
+        TransactionResult result = marker.commit() ? TransactionResult.COMMIT : TransactionResult.ABORT;
+        heap.replayMarker(
                 marker.producerId(),
-                marker.producerEpoch(),
-                marker.commit() ? TransactionResult.COMMIT : TransactionResult.ABORT);
+                () -> groups.replayEndTransactionMarker(marker.producerId(), marker.producerEpoch(), result));
         producers.replayMarker(offset, marker, position);
     }
 
     private void replay(long offset, long producerId, short producerEpoch, CoordinatorRecord record) {
-        groups.replay(offset, producerId, producerEpoch, record);
+        heap.replay(producerId, record, () -> groups.replay(offset, producerId, producerEpoch, record));
         if (producerId != BatchHeader.NO_PRODUCER_ID) {
             producers.replayRecord(offset, producerId, producerEpoch);
         }
@@ -268,6 +284,12 @@ public final class KafkaGroups implements StateMachine {
     CoordinatorResult<ConsumerGroupHeartbeatResponseData, CoordinatorRecord> heartbeat(
             KafkaCaller caller, ConsumerGroupHeartbeatRequestData request) {
         shares.requireNoQueue(request.groupId());
+        admission.requireMember(
+                request.groupId(),
+                request.memberId(),
+                request.instanceId(),
+                request.memberEpoch(),
+                request.subscribedTopicNames());
         try {
             return groups.consumerGroupHeartbeat(
                     caller, patterns.narrowed(request, caller.caller().mayRead(), topics.view()));
@@ -320,13 +342,14 @@ public final class KafkaGroups implements StateMachine {
         }
         var result = KafkaErrors.orRefusal(
                 request.getGroup(), () -> commit(new KafkaCaller(caller, ApiKeys.OFFSET_COMMIT), storable));
-        return step(result, OffsetMessages.committed(request, result.response(), topics.view()));
+        var response = OffsetMessages.committed(request, result.response(), topics.view());
+        return step(result, admission.explain(request.getGroup(), response));
     }
 
     CoordinatorResult<OffsetCommitResponseData, CoordinatorRecord> commit(
             KafkaCaller caller, OffsetCommitRequestData request) {
         shares.requireNoQueue(request.groupId());
-        return groups.commitOffset(caller, request);
+        return KafkaOffsets.commitAdmitted(this, caller, request);
     }
 
     /**
@@ -450,6 +473,9 @@ public final class KafkaGroups implements StateMachine {
     // ---- steps
 
     <A> Step<A> step(CoordinatorResult<?, CoordinatorRecord> result, A answer) {
+        if (!result.replayRecords()) {
+            result.records().forEach(heap::chargeGroupRecord);
+        }
         CompletableFuture<Void> append = result.appendFuture();
         List<KafkaEntry> entries =
                 result.records().stream().map(KafkaEntry::new).toList();

@@ -2,6 +2,7 @@
 package io.varve.group.machine;
 
 import com.yammer.metrics.core.MetricsRegistry;
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Timers;
 import io.varve.group.GroupSettings;
 import io.varve.group.QueueConfigs;
@@ -31,6 +32,7 @@ public final class KafkaMachines {
     /** How long after a lost initialization of a share group's partitions a heartbeat asks for it again. */
     private static final int INITIALIZE_RETRY_MILLIS = 1000;
 
+    private final CoordinatorMemory memory;
     private final Consumer<String> onGroupChanged;
     private volatile QueueConfigs queues = QueueConfigs.NONE; // volatile: set by the thread that starts the node
     private final GroupCoordinatorConfig config;
@@ -41,7 +43,8 @@ public final class KafkaMachines {
     private final GroupCoordinatorMetrics metrics = new GroupCoordinatorMetrics(new MetricsRegistry(), new Metrics());
 
     /** @param onGroupChanged receives, on the coordinator's loop, each group whose assignments a committed record may have changed */
-    public KafkaMachines(GroupSettings settings, Consumer<String> onGroupChanged) {
+    public KafkaMachines(GroupSettings settings, CoordinatorMemory memory, Consumer<String> onGroupChanged) {
+        this.memory = memory;
         this.onGroupChanged = onGroupChanged;
         Map<String, Object> properties = properties(settings);
         AbstractConfig all = new AbstractConfig(
@@ -118,6 +121,7 @@ public final class KafkaMachines {
                 shardTimers,
                 onGroupChanged,
                 admitted.computeIfAbsent(partition, absent -> new HashMap<>()),
-                () -> queues);
+                () -> queues,
+                memory);
     }
 }

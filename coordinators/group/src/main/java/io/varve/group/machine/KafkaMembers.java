@@ -35,7 +35,10 @@ public final class KafkaMembers {
                     if (groups.shares().isQueue(request.groupId())) {
                         throw Errors.INCONSISTENT_GROUP_PROTOCOL.exception(); // The response has no room for a message.
                     }
-                    return groups.shard().classicGroupJoin(caller, request, answer);
+                    long bytes = groups.admission().requireMember(request);
+                    var result = groups.shard().classicGroupJoin(caller, request, answer);
+                    groups.admission().joined(request.groupId(), bytes);
+                    return result;
                 },
                 error -> answer.complete(new JoinGroupResponseData()
                         .setMemberId(request.memberId())

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
@@ -33,6 +34,8 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.OffsetCommitRequest;
 import org.apache.kafka.common.requests.OffsetFetchResponse;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.jspecify.annotations.Nullable;
 
 /** Positions and groups for those who speak Kafka's protocol, in its own classes. What is refused is in the answer. Stateless. */
@@ -85,6 +88,38 @@ public final class KafkaOffsets {
             refused.forEach(topic -> add(step.answer().topics(), topic));
             return step;
         };
+    }
+
+    /** Commits the offsets for which there is memory. New ones are refused together, with POLICY_VIOLATION. */
+    static CoordinatorResult<OffsetCommitResponseData, CoordinatorRecord> commitAdmitted(
+            KafkaGroups groups, KafkaCaller caller, OffsetCommitRequestData request) {
+        GroupAdmission admission = groups.admission();
+        String group = request.groupId();
+        long growth = 0;
+        for (OffsetCommitRequestTopic topic : request.topics()) {
+            for (OffsetCommitRequestPartition one : topic.partitions()) {
+                growth += admission.growth(group, topic.name(), one.partitionIndex(), one.committedMetadata());
+            }
+        }
+        if (admission.admitOffsets(group, growth)) {
+            return groups.shard().commitOffset(caller, request);
+        }
+        OffsetCommitRequestData existing = request.duplicate();
+        List<OffsetCommitResponseTopic> refused = new ArrayList<>();
+        for (OffsetCommitRequestTopic topic : existing.topics()) {
+            Map<Boolean, List<OffsetCommitRequestPartition>> byNew = topic.partitions().stream()
+                    .collect(Collectors.partitioningBy(
+                            one -> admission.growth(group, topic.name(), one.partitionIndex(), null) > 0));
+            topic.setPartitions(byNew.getOrDefault(false, List.of()));
+            refused.add(refused(topic, byNew.getOrDefault(true, List.of()), Errors.POLICY_VIOLATION));
+        }
+        existing.topics().removeIf(topic -> topic.partitions().isEmpty());
+        CoordinatorResult<OffsetCommitResponseData, CoordinatorRecord> result =
+                existing.topics().isEmpty()
+                        ? new CoordinatorResult<>(List.of(), new OffsetCommitResponseData())
+                        : groups.shard().commitOffset(caller, existing);
+        refused.forEach(topic -> add(result.response().topics(), topic));
+        return result;
     }
 
     private static TopicsView.@Nullable Topic find(TopicsView topics, String name, Uuid id, boolean byId) {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.IllegalGenerationException;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -90,7 +91,8 @@ public final class KafkaTransactionalOffsets {
                     .forEach(topic -> topic.partitions()
                             .forEach(one -> codes.put(
                                     OffsetMessages.name(topic.name(), one.partitionIndex()), one.errorCode())));
-            return Step.of(step.entries(), OffsetMessages.results(request, codes, groups.topics()));
+            CommitOffsetsResponse response = OffsetMessages.results(request, codes, groups.topics());
+            return Step.of(step.entries(), groups.admission().explain(request.getGroup(), response));
         };
     }
 
@@ -143,6 +145,7 @@ public final class KafkaTransactionalOffsets {
                 unknown.add(refused(topic.name(), missing, Errors.UNKNOWN_TOPIC_OR_PARTITION));
             }
         }
+        dropUnadmitted(groups.admission(), storable).forEach(topic -> add(unknown, topic));
         if (storable.topics().isEmpty()) {
             return Step.of(List.of(), new TxnOffsetCommitResponseData().setTopics(unknown));
         }
@@ -155,6 +158,31 @@ public final class KafkaTransactionalOffsets {
                                 withTopicId(record, groups.topics()), request.producerId(), request.producerEpoch()))
                         .toList(),
                 result.response());
+    }
+
+    /** Removes the new offsets from a request if there is no memory for them, and returns their answers. */
+    private static List<TxnOffsetCommitResponseTopic> dropUnadmitted(
+            GroupAdmission admission, TxnOffsetCommitRequestData request) {
+        String group = request.groupId();
+        long growth = 0;
+        for (TxnOffsetCommitRequestTopic topic : request.topics()) {
+            for (TxnOffsetCommitRequestPartition one : topic.partitions()) {
+                growth += admission.growth(group, topic.name(), one.partitionIndex(), one.committedMetadata());
+            }
+        }
+        if (admission.admitOffsets(group, growth)) {
+            return List.of();
+        }
+        List<TxnOffsetCommitResponseTopic> refused = new ArrayList<>();
+        for (TxnOffsetCommitRequestTopic topic : request.topics()) {
+            Map<Boolean, List<TxnOffsetCommitRequestPartition>> byNew = topic.partitions().stream()
+                    .collect(Collectors.partitioningBy(
+                            one -> admission.growth(group, topic.name(), one.partitionIndex(), null) > 0));
+            topic.setPartitions(byNew.getOrDefault(false, List.of()));
+            refused.add(refused(topic.name(), byNew.getOrDefault(true, List.of()), Errors.POLICY_VIOLATION));
+        }
+        request.topics().removeIf(topic -> topic.partitions().isEmpty());
+        return refused;
     }
 
     /** Kafka stores no topic id with a transactional offset. Without one, the offset would outlive its topic and apply to a new topic of that name. */

@@ -122,6 +122,13 @@ public final class ShareGroups {
         MemberMessages.checkGroup(request.groupId());
         try {
             requireNoConsumerGroup(request.groupId());
+            groups.admission()
+                    .requireMember(
+                            request.groupId(),
+                            request.memberId(),
+                            null,
+                            request.memberEpoch(),
+                            request.subscribedTopicNames());
             var result = groups.shard().shareGroupHeartbeat(caller, request);
             ShareGroupHeartbeatResponseData response = result.response().getKey();
             result.response().getValue().ifPresent(wanted -> {
@@ -173,6 +180,7 @@ public final class ShareGroups {
         MemberMessages.checkGroup(request.groupId());
         try {
             requireNoConsumerGroup(request.groupId());
+            groups.admission().requireGroup(request.groupId());
             var result = groups.shard().alterShareGroupOffsets(request.groupId(), request);
             initializeNext(result.response().getValue());
             return groups.step(result, result.response().getKey());

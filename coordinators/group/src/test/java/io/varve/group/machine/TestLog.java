@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group.machine;
 
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Reply;
 import io.varve.coordinator.core.ShardCore;
 import io.varve.coordinator.core.ShardPort;
@@ -9,6 +10,8 @@ import io.varve.coordinator.core.TopicsChange;
 import io.varve.coordinator.core.TopicsView;
 import io.varve.group.GroupClient;
 import io.varve.group.GroupSettings;
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
@@ -101,8 +104,14 @@ final class TestLog implements ShardPort {
     }
 
     TestLog(GroupSettings settings) {
-        machines = new KafkaMachines(settings, changed::add);
+        this(settings, StateMemory.unbounded());
+    }
+
+    TestLog(GroupSettings settings, StateMemory pool) {
+        CoordinatorMemory memory = new CoordinatorMemory(pool, StateShare.GROUPS);
+        machines = new KafkaMachines(settings, memory, changed::add);
         core = new ShardCore<>("__consumer_offsets-0", timers -> machines.machine(0, timers), this, 1 << 20);
+        memory.track("__consumer_offsets-0", core::heapBytes);
     }
 
     // ---- what the core asks

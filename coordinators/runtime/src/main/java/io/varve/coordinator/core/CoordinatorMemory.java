@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the coordinator's loop.</i>
  */
 public final class CoordinatorMemory {
+    private static final int OVERDRAFT_DIVISOR = 64;
+
     private record Led(StateMemory.Account account, LongSupplier heapBytes) {}
 
     private final StateMemory pool;
@@ -47,6 +49,12 @@ public final class CoordinatorMemory {
     public boolean admit(long bytes) {
         update();
         return pool.admit(share, withReserve(bytes));
+    }
+
+    /** Like {@link #admit}, but may exceed the limit by a small part of the pool. It keeps established clients working when new ones are refused. */
+    public boolean admitOverdrawing(long bytes) {
+        update();
+        return pool.admit(share, withReserve(bytes) - pool.limitBytes() / OVERDRAFT_DIVISOR);
     }
 
     /**

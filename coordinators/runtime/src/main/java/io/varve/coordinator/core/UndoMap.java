@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.ToLongBiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,22 @@ public final class UndoMap<K, V> {
 
     private final Map<K, V> values = new LinkedHashMap<>();
     private final Deque<Undo<K, V>> uncommitted = new ArrayDeque<>();
+    private final ToLongBiFunction<K, V> weigher;
+    private long heapBytes;
+
+    public UndoMap() {
+        this((key, value) -> 0);
+    }
+
+    /** @param weigher estimates the heap of one entry */
+    public UndoMap(ToLongBiFunction<K, V> weigher) {
+        this.weigher = weigher;
+    }
+
+    /** Returns the sum of the weights of the newest entries. */
+    public long heapBytes() {
+        return heapBytes;
+    }
 
     /** Returns the newest value, which may not be committed yet. */
     public @Nullable V get(K key) {
@@ -33,8 +50,12 @@ public final class UndoMap<K, V> {
 
     /** Applies a committed record. A null value deletes the key. */
     public void load(K key, @Nullable V value) {
-        values.remove(key);
+        V before = values.remove(key);
+        if (before != null) {
+            heapBytes -= weigher.applyAsLong(key, before);
+        }
         if (value != null) {
+            heapBytes += weigher.applyAsLong(key, value);
             values.put(key, value);
         }
     }

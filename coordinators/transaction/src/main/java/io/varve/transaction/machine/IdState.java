@@ -26,6 +26,23 @@ record IdState(
         Transaction current,
         @Nullable Decision decision) {
 
+    private static final int IDLE_BYTES = 330;
+
+    /** The timer or the markers of an unfinished transaction. */
+    private static final int UNFINISHED_BYTES = 350;
+
+    private static final int PARTITION_BYTES = 60;
+
+    /** Estimates the heap of an id that has no unfinished transaction. */
+    static long idleBytes(String id) {
+        return IDLE_BYTES + id.length();
+    }
+
+    static long heapBytes(String id, IdState state) {
+        return idleBytes(id)
+                + (state.isIdle() ? 0 : UNFINISHED_BYTES + (long) state.current.partitions.size() * PARTITION_BYTES);
+    }
+
     /**
      * @param partitions in ascending order; empty once all markers are committed
      * @param addedByWrite whether a write added a partition, which only a V2 producer does

@@ -2,6 +2,7 @@
 package io.varve.transaction.machine;
 
 import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.Entry;
 import io.varve.coordinator.core.StateMachine;
@@ -34,6 +35,9 @@ public final class TransactionMachine implements StateMachine {
     /** A busy producer begins its next transaction within this time, and that record makes the Complete record unnecessary (T2). */
     static final long COMPLETE_DELAY_MILLIS = 250;
 
+    /** When the memory for ids is full, a new id replaces one that has been idle for this long. */
+    private static final long REPLACEABLE_IDLE_MILLIS = 3_600_000;
+
     private static final long RETRY_MILLIS = 500;
     private static final int EXPIRED_PER_STEP = 1000;
     private static final String EXPIRY_TIMER = "expiry";
@@ -42,7 +46,8 @@ public final class TransactionMachine implements StateMachine {
     private final int epoch;
     private final Timers timers;
     private final TransactionPort port;
-    private final UndoMap<String, IdState> ids = new UndoMap<>();
+    private final CoordinatorMemory memory;
+    private final UndoMap<String, IdState> ids = new UndoMap<>(IdState::heapBytes);
     private final Deliveries deliveries = new Deliveries();
     private final IdQueries queries = new IdQueries(ids, deliveries);
     private TopicsView topics = TopicsView.EMPTY;
@@ -50,7 +55,9 @@ public final class TransactionMachine implements StateMachine {
     private int openCount;
 
     /** @param epoch the leader epoch of the shard's partition */
-    public TransactionMachine(TransactionSettings settings, int epoch, Timers timers, TransactionPort port) {
+    public TransactionMachine(
+            TransactionSettings settings, int epoch, Timers timers, TransactionPort port, CoordinatorMemory memory) {
+        this.memory = memory;
         this.settings = settings;
         this.epoch = epoch;
         this.timers = timers;
@@ -100,6 +107,12 @@ public final class TransactionMachine implements StateMachine {
             records.add(idleIds(Long.MAX_VALUE)
                     .findFirst()
                     .orElseThrow(() -> new CoordinatorException(Refusals.tooManyIds(id, settings.idsPerShard()))));
+        } else if (!memory.admit(IdState.idleBytes(id))) {
+            // Some applications take a new id for every transaction, and would stop for days if no id made way.
+            records.add(idleIds(timers.wallMillis() - REPLACEABLE_IDLE_MILLIS)
+                    .findFirst()
+                    .orElseThrow(() -> new CoordinatorException(memory.refusal(
+                            "transactional id " + id + " cannot be created", "reuse transactional ids"))));
         }
         ProducerIdAndEpoch producer = new ProducerIdAndEpoch(newProducerId.getAsLong(), (short) 0);
         records.add(new IdRecord(id, empty(producer, given, timeoutMillis, null)));
@@ -435,6 +448,11 @@ public final class TransactionMachine implements StateMachine {
     @Override
     public void forgetBefore(long offset) {
         ids.forgetBefore(offset);
+    }
+
+    @Override
+    public long heapBytes() {
+        return ids.heapBytes();
     }
 
     @Override

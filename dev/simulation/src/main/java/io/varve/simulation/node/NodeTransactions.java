@@ -12,6 +12,7 @@ import io.varve.broker.transaction.MarkerWriter;
 import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.group.GroupClient;
 import io.varve.loop.Loop;
+import io.varve.memory.StateMemory;
 import io.varve.proto.internal.v1.AdmitWriteRequest;
 import io.varve.proto.internal.v1.WriteMarkersRequest;
 import io.varve.proto.v1.CommitOffsetsRequest;
@@ -65,6 +66,7 @@ final class NodeTransactions {
                 node.loop()::nowNanos);
         this.coordinator = new TransactionCoordinator(
                 TransactionSettings.DEFAULT,
+                StateMemory.unbounded(),
                 front.producerIds()::next,
                 new MarkerRoutes(replicas::heard, peers, markers),
                 TransactionObserver.NONE,

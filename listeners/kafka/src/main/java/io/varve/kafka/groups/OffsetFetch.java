@@ -3,6 +3,7 @@ package io.varve.kafka.groups;
 
 import io.varve.broker.Broker;
 import io.varve.broker.admin.MetadataQueries;
+import io.varve.broker.group.BoundedReads;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
 import io.varve.group.machine.KafkaOffsets;
@@ -34,10 +35,17 @@ public record OffsetFetch(Broker broker) implements Handler<OffsetFetchRequestDa
         List<OffsetFetchRequestGroup> groups = version >= MANY_GROUPS ? request.groups() : List.of(onlyGroup(request));
         // Where a version has no field for a group's error, it is repeated for every partition: some clients look
         // nowhere else.
-        call.answer(GroupRequests.each(
+        call.answer(BoundedReads.each(
                         groups,
-                        group -> fetch(call, group, request.requireStable()),
-                        (group, error) -> OffsetFetchResponse.groupError(group, error, version))
+                        some -> GroupRequests.each(
+                                some,
+                                group -> fetch(call, group, request.requireStable()),
+                                (group, error) -> OffsetFetchResponse.groupError(group, error, version)),
+                        found -> found.topics().stream()
+                                .mapToInt(topic -> topic.partitions().size())
+                                .sum(),
+                        // Clients ask again for just these groups.
+                        group -> OffsetFetchResponse.groupError(group, Errors.COORDINATOR_LOAD_IN_PROGRESS, version))
                 .thenApply(results ->
                         new OffsetFetchResponse.Builder(results).build(version).data()));
     }
