@@ -21,68 +21,68 @@ import picocli.CommandLine.Model.CommandSpec;
 /** Generates the command reference from the annotations of the commands. */
 class CliReferenceTest {
     private static final String INTRODUCTION = """
-        # Command reference
+            # Command reference
 
-        This page lists every `varve` command with its arguments, options and examples. A command's `--help` (or `-h`) prints
-        the same text:
+            This page lists every `varve` command with its arguments, options and examples. A command's `--help` (or `-h`) prints
+            the same text:
 
-        ```
-        varve topic create --help
-        ```
+            ```
+            varve topic create --help
+            ```
 
-        For an introduction, read [Produce and consume with the command line](../guides/command-line.md), which also
-        explains [sizes and durations](../guides/command-line.md#sizes-durations-and-counts) and
-        [JSON output](../guides/command-line.md#json-output-of-other-commands).
+            For an introduction, read [Produce and consume with the command line](../guides/command-line.md), which also
+            explains [sizes and durations](../guides/command-line.md#sizes-durations-and-counts) and
+            [JSON output](../guides/command-line.md#json-output-of-other-commands).
 
-        [Commands](#commands) | [How the cluster address is chosen](#how-the-cluster-address-is-chosen) |
-        [Connection options](#connection-options) | [Environment variables](#environment-variables) | [Exit codes](#exit-codes)
-        """;
+            [Commands](#commands) | [How the cluster address is chosen](#how-the-cluster-address-is-chosen) |
+            [Connection options](#connection-options) | [Environment variables](#environment-variables) | [Exit codes](#exit-codes)
+            """;
 
     private static final String ADDRESS = """
-        A command connects to the first of these that applies:
+            A command connects to the first of these that applies:
 
-        1. The addresses in `-b` (`--bootstrap`), after the command or before it: `varve -b HOST:PORT topic list`.
-        2. The node whose storage directory is given by `--owner` or `VARVE_OWNER`. The variable is ignored if the command
-           has `--profile`, `--user` or `--cert`.
-        3. The profile that `--profile` or `VARVE_PROFILE` names. The command then ignores `VARVE_BOOTSTRAP`, `VARVE_CA`,
-           `VARVE_USER`, `VARVE_CERT` and `VARVE_CERT_KEY`.
-        4. The addresses in `VARVE_BOOTSTRAP`.
-        5. The profile that [`varve profile use`](#varve-profile-use) selected. Its credentials are never sent to an address
-           from `-b` or `VARVE_BOOTSTRAP`.
-        6. The running nodes of the local cluster in its default directory: `.varve/local` under the current directory for
-           the `./varve` of a checkout, and `~/.local/share/varve` for an installation. If that cluster was created with
-           `--secure`, the command uses its credentials too.
-        7. `localhost:7171`. If nothing listens there, the command uses `localhost:7271` and `localhost:7371`, the other
-           nodes of `docker-compose.yml`, if they listen, and prints a note.
+            1. The addresses in `-b` (`--bootstrap`), after the command or before it: `varve -b HOST:PORT topic list`.
+            2. The node whose storage directory is given by `--owner` or `VARVE_OWNER`. The variable is ignored if the command
+               has `--profile`, `--user` or `--cert`.
+            3. The profile that `--profile` or `VARVE_PROFILE` names. The command then ignores `VARVE_BOOTSTRAP`, `VARVE_CA`,
+               `VARVE_USER`, `VARVE_CERT` and `VARVE_CERT_KEY`.
+            4. The addresses in `VARVE_BOOTSTRAP`.
+            5. The profile that [`varve profile use`](#varve-profile-use) selected. Its credentials are never sent to an address
+               from `-b` or `VARVE_BOOTSTRAP`.
+            6. The running nodes of the local cluster in its default directory: `.varve/local` under the current directory for
+               the `./varve` of a checkout, and `~/.local/share/varve` for an installation. If that cluster was created with
+               `--secure`, the command uses its credentials too.
+            7. `localhost:7171`. If nothing listens there, the command uses `localhost:7271` and `localhost:7371`, the other
+               nodes of `docker-compose.yml`, if they listen, and prints a note.
 
-        One reachable node is enough: the command learns the other nodes from it.
-        """;
+            One reachable node is enough: the command learns the other nodes from it.
+            """;
 
     private static final String VARIABLES = """
-        | Variable | Meaning |
-        |---|---|
-        | `VARVE_BOOTSTRAP` | The default of `-b`: the address of one or more nodes, separated by commas. |
-        | `VARVE_PROFILE` | The default of `--profile`. |
-        | `VARVE_TIMEOUT` | The default of `--timeout`, such as `5m`. Raise it on a busy machine or a slow network. |
-        | `VARVE_CA` | The default of `--ca`. |
-        | `VARVE_USER` | The default of `--user`. |
-        | `VARVE_PASSWORD_FILE`, `VARVE_PASSWORD` | A file whose first line is the password, or the password itself. The file takes precedence. |
-        | `VARVE_NEW_PASSWORD_FILE`, `VARVE_NEW_PASSWORD` | The same for the password that `varve user create` and `varve user password` set. |
-        | `VARVE_CERT`, `VARVE_CERT_KEY` | The defaults of `--cert` and `--cert-key`. |
-        | `VARVE_OWNER` | The default of `--owner`. |
-        | `VARVE_DEBUG` | If set, a failure also prints its stack trace, and libraries print their log messages. |
-        | `VARVE_NODE_*` | [Node settings](node-settings.md), for `varve node`. Nodes of `varve local up` and `varve demo` inherit only `VARVE_NODE_LOG_LEVEL`. |
-        | `VARVE_MEMORY` | The memory of a node, such as `2g`. By default, it is a quarter of the machine's, from 768 MiB to 16 GiB, and 768 MiB for each local node. |
-        | `VARVE_JAVA_OPTS` | Additional JVM options for nodes and all other commands. |
-        | `VARVE_JAVA_OPTS_NODE` | Additional JVM options for nodes only, including local ones. |
-        | `VARVE_JAVA_OPTS_TOOLS` | Additional JVM options for every command except `varve node run`. |
-        | `VARVE_BUILD` | For the `./varve` of a checkout: `auto` (the default) builds when the sources have changed, and `never` runs the last build. |
-        | `JAVA_HOME` | The Java installation to use, version 17 or later (default: `java` on the `PATH`). |
-        | `XDG_CONFIG_HOME` | Profiles are stored in `varve/profiles` under this directory (default: `~/.config`). |
-        | `XDG_DATA_HOME` | An installation keeps its local cluster in `varve` under this directory (default: `~/.local/share`). |
-        | `NO_COLOR` | If set, the output has no colours. |
-        | `VARVE_RECORD_`... | Set by `varve consume --exec` for its command, to [describe the record](../guides/queues.md#work-from-a-shell). |
-        """;
+            | Variable | Meaning |
+            |---|---|
+            | `VARVE_BOOTSTRAP` | The default of `-b`: the address of one or more nodes, separated by commas. |
+            | `VARVE_PROFILE` | The default of `--profile`. |
+            | `VARVE_TIMEOUT` | The default of `--timeout`, such as `5m`. Raise it on a busy machine or a slow network. |
+            | `VARVE_CA` | The default of `--ca`. |
+            | `VARVE_USER` | The default of `--user`. |
+            | `VARVE_PASSWORD_FILE`, `VARVE_PASSWORD` | A file whose first line is the password, or the password itself. The file takes precedence. |
+            | `VARVE_NEW_PASSWORD_FILE`, `VARVE_NEW_PASSWORD` | The same for the password that `varve user create` and `varve user password` set. |
+            | `VARVE_CERT`, `VARVE_CERT_KEY` | The defaults of `--cert` and `--cert-key`. |
+            | `VARVE_OWNER` | The default of `--owner`. |
+            | `VARVE_DEBUG` | If set, a failure also prints its stack trace, and libraries print their log messages. |
+            | `VARVE_NODE_*` | [Node settings](node-settings.md), for `varve node`. Nodes of `varve local up` and `varve demo` inherit only `VARVE_NODE_LOG_LEVEL`. |
+            | `VARVE_MEMORY` | The memory of a node, such as `2g`. By default, it is a quarter of the machine's, from 768 MiB to 16 GiB, and 768 MiB for each local node. |
+            | `VARVE_JAVA_OPTS` | Additional JVM options for nodes and all other commands. |
+            | `VARVE_JAVA_OPTS_NODE` | Additional JVM options for nodes only, including local ones. |
+            | `VARVE_JAVA_OPTS_TOOLS` | Additional JVM options for every command except `varve node run`. |
+            | `VARVE_BUILD` | For the `./varve` of a checkout: `auto` (the default) builds when the sources have changed, and `never` runs the last build. |
+            | `JAVA_HOME` | The Java installation to use, version 17 or later (default: `java` on the `PATH`). |
+            | `XDG_CONFIG_HOME` | Profiles are stored in `varve/profiles` under this directory (default: `~/.config`). |
+            | `XDG_DATA_HOME` | An installation keeps its local cluster in `varve` under this directory (default: `~/.local/share`). |
+            | `NO_COLOR` | If set, the output has no colours. |
+            | `VARVE_RECORD_`... | Set by `varve consume --exec` for its command, to [describe the record](../guides/queues.md#work-from-a-shell). |
+            """;
 
     /** Text that Markdown shows as code: a span in backticks, a format in quotes, an option, a variable or a setting. */
     private static final Pattern CODE_OR_MARKUP = Pattern.compile("`[^`]+`|('%[^']*'|\\bVARVE_[A-Z_]+(?:<\\w+>)?"
@@ -145,8 +145,8 @@ class CliReferenceTest {
         for (ExitStatus status : ExitStatus.values()) {
             page.append("| " + status.code() + " | " + status.meaning() + " |\n");
         }
-        block("A command that Ctrl-C interrupts exits with 130. [Error reasons](errors.md) explains the reasons that"
-                + " nodes return.");
+        block(
+                "A command that Ctrl-C interrupts exits with 130. [Error reasons](errors.md) explains the reasons that nodes return.");
     }
 
     private void command(CommandSpec command) {

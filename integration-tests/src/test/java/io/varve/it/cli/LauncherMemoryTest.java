@@ -23,9 +23,9 @@ class LauncherMemoryTest {
             Path.of("../distribution/src/main/dist/bin/varve").toAbsolutePath();
 
     private static final String CAT = """
-        #!/bin/sh
-        for file; do [ "$file" = -- ] || /bin/cat "$MACHINE$file"; done
-        """;
+            #!/bin/sh
+            for file; do [ "$file" = -- ] || /bin/cat "$MACHINE$file"; done
+            """;
 
     @TempDir
     private Path machine = Path.of("");
