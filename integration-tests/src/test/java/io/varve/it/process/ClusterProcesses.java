@@ -132,10 +132,20 @@ public final class ClusterProcesses implements AutoCloseable {
 
     /** Starts a process and returns at once. */
     public void launch(int id) throws IOException {
+        checkNotRunning(id);
+        running.put(id, NodeProcess.launchAtFullSize(files(id)));
+    }
+
+    /** Starts a process through this launcher, with 768 MiB and the JVM options of production, and returns at once. */
+    public void launch(int id, Path launcher) throws IOException {
+        checkNotRunning(id);
+        running.put(id, NodeProcess.launchInstalled(files(id), launcher));
+    }
+
+    private void checkNotRunning(int id) {
         if (running.containsKey(id)) {
             throw new IllegalStateException("node " + id + " runs already");
         }
-        running.put(id, NodeProcess.launchAtFullSize(files(id)));
     }
 
     /** Starts those that do not run, and returns when all take requests. */
@@ -215,6 +225,15 @@ public final class ClusterProcesses implements AutoCloseable {
         return lines;
     }
 
+    /** Returns the log lines in which the nodes reported a failed allocation of heap or direct memory. */
+    public List<String> failedAllocations() throws IOException {
+        List<String> lines = new ArrayList<>();
+        for (int id : ids()) {
+            NodeProcess.failedAllocations(files(id)).forEach(line -> lines.add("node " + id + ": " + line));
+        }
+        return lines;
+    }
+
     private static void addErrorLines(int id, NodeFiles node, List<String> lines) throws IOException {
         NodeProcess.errorLines(node).forEach(line -> lines.add("node " + id + ": " + line));
     }
@@ -226,7 +245,8 @@ public final class ClusterProcesses implements AutoCloseable {
         running.clear();
     }
 
-    private NodeProcess process(int id) {
+    /** Returns the process of a node that runs. */
+    public NodeProcess process(int id) {
         NodeProcess found = running.get(id);
         if (found == null) {
             throw new IllegalStateException("node " + id + " does not run");

@@ -8,6 +8,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -31,6 +34,8 @@ public final class NodeProcess implements AutoCloseable {
     private static final Duration POLL = Duration.ofMillis(25);
     private static final int LOG_LINES_SHOWN = 60;
     private static final int LINES_OF_AN_ERROR = 6;
+    private static final Pattern FAILED_ALLOCATION =
+            Pattern.compile("\\bOutOf(Direct)?MemoryError|Cannot reserve \\d+ bytes");
 
     /** The checkout whose launcher runs nodes: its archive of their classes halves the work of each start. Empty outside of Maven's build. */
     private static final String SOURCES = System.getProperty("varve.sources", "");
@@ -109,11 +114,25 @@ public final class NodeProcess implements AutoCloseable {
             options.add("-Djdk.net.hosts.file=" + hosts);
         }
         List<String> command = command(mainClass, options);
+        return launch(files, command, environment(options));
+    }
+
+    /** Starts the node through a launcher with 768 MiB, and with the JVM options of production instead of the quick ones. */
+    static NodeProcess launchInstalled(NodeFiles files, Path launcher) throws IOException {
+        return launch(
+                files,
+                List.of(launcher.toString(), "node"),
+                Map.of("VARVE_MEMORY", "768m", "VARVE_BUILD", "never", "JAVA_HOME", System.getProperty("java.home")));
+    }
+
+    private static NodeProcess launch(NodeFiles files, List<String> program, Map<String, String> environment)
+            throws IOException {
+        List<String> command = new ArrayList<>(program);
         command.addAll(List.of("run", "--config", files.writeConfiguration().toString()));
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log(files).toFile()));
-        builder.environment().putAll(environment(options));
+        builder.environment().putAll(environment);
         return new NodeProcess(files, builder.start());
     }
 
@@ -256,6 +275,14 @@ public final class NodeProcess implements AutoCloseable {
             }
         }
         return found;
+    }
+
+    /** Returns the log lines, of any level, in which a process with these files reported a failed allocation. */
+    static List<String> failedAllocations(NodeFiles files) throws IOException {
+        // The log may end inside a character while the node writes it, which only this charset tolerates.
+        try (Stream<String> lines = Files.lines(log(files), StandardCharsets.ISO_8859_1)) {
+            return lines.filter(FAILED_ALLOCATION.asPredicate()).toList();
+        }
     }
 
     @Override
