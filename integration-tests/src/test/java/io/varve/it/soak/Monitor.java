@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.it.soak;
+
+import io.varve.it.process.ClusterProcesses;
+import io.varve.it.process.Commands;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import org.HdrHistogram.Histogram;
+
+/** Samples the workloads and the nodes' resources, and judges whether those levelled off. Confined to one thread. */
+final class Monitor {
+    private static final double MIB = 1 << 20;
+    private static final long MAX_DISK_BYTES = 10_000_000_000L;
+    private static final double TOLERATED_GROWTH = 0.03;
+
+    /** @param noise the growth that is tolerated however small the value is */
+    private record Resource(String title, double noise) {}
+
+    private static final Resource HEAP = new Resource("live heap in MiB", 0.5);
+    private static final Resource DIRECT = new Resource("direct memory in MiB", 2);
+    private static final Resource THREADS = new Resource("threads", 2);
+    private static final Resource FILES = new Resource("open files", 10);
+
+    private final ClusterProcesses nodes;
+    private final Workloads workloads;
+    private final Charts charts;
+    private final Map<Long, Duration> cpuByPid = new HashMap<>();
+    private long sampledSecond;
+
+    Monitor(ClusterProcesses nodes, Workloads workloads, Charts charts) {
+        this.nodes = nodes;
+        this.workloads = workloads;
+        this.charts = charts;
+    }
+
+    /** Takes a sample, and returns a line of progress. */
+    String sample(long second) {
+        double seconds = Math.max(1, second - sampledSecond);
+        sampledSecond = second;
+        Histogram micros = new Histogram(2);
+        workloads.ledgers().forEach(ledger -> micros.add(ledger.takeLatencies()));
+        double rate = micros.getTotalCount() / seconds;
+        charts.add("acknowledged records per second", "all", second, rate);
+        for (int percentile : rate == 0 ? List.<Integer>of() : List.of(50, 99, 100)) {
+            charts.add(
+                    "acknowledgement latency in ms",
+                    "p" + percentile,
+                    second,
+                    micros.getValueAtPercentile(percentile) / 1e3);
+        }
+        double cores = cores("clients", ProcessHandle.current().pid(), second, seconds);
+        long diskBytes = 0;
+        for (int id : nodes.ids()) {
+            long bytes = size(nodes.files(id).dataDirectory().toFile());
+            diskBytes += bytes;
+            charts.add("disk in MiB", name(id), second, bytes / MIB);
+        }
+        if (diskBytes > MAX_DISK_BYTES) {
+            workloads.violation("the nodes use " + diskBytes + " bytes of disk, more than " + MAX_DISK_BYTES);
+        }
+        for (int id : nodes.runningIds()) {
+            cores += cores(name(id), nodes.process(id).pid(), second, seconds);
+            String metrics = scrape(id);
+            charts.add(
+                    DIRECT.title(),
+                    name(id),
+                    second,
+                    value(metrics, "jvm_buffer_memory_used_bytes{id=\"direct\"") / MIB);
+            charts.add(THREADS.title(), name(id), second, value(metrics, "jvm_threads_live_threads"));
+            charts.add(FILES.title(), name(id), second, value(metrics, "process_files_open_files"));
+        }
+        return "%.0f records/s, p99 %.0f ms, %.2f cores, %d client errors; node 1: heap %.1f MiB, direct %.0f MiB, %.0f threads, %.0f files"
+                .formatted(
+                        rate,
+                        micros.getValueAtPercentile(99) / 1e3,
+                        cores,
+                        workloads.errors(),
+                        last(HEAP),
+                        last(DIRECT),
+                        last(THREADS),
+                        last(FILES));
+    }
+
+    /** Measures the live heap with a class histogram, whose first lines it keeps to show what grows. */
+    void sampleHeap(int id, long second) {
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        try {
+            // The signal with which jcmd attaches would end a JVM that is still starting.
+            if (nodes.process(id).isReady()) {
+                List<String> lines = Commands.run(
+                                List.of(jcmd, Long.toString(nodes.process(id).pid()), "GC.class_histogram"))
+                        .lines()
+                        .toList();
+                Files.write(
+                        nodes.files(id).workDirectory().resolve("heap-%05d.txt".formatted(second)),
+                        lines.subList(0, Math.min(lines.size(), 200)));
+                charts.add(HEAP.title(), name(id), second, value(String.join("\n", lines), "Total") / MIB);
+            }
+        } catch (IOException e) {
+            workloads.log("the heap histogram of " + name(id), e);
+        }
+    }
+
+    /** Compares the medians of the run's last two quarters, which the dips of restarts do not move. */
+    void printLevels(long seconds) {
+        for (Resource resource : List.of(HEAP, DIRECT, THREADS, FILES)) {
+            for (int id : nodes.ids()) {
+                NavigableMap<Long, Double> values = charts.series(resource.title(), name(id));
+                double before = median(values.subMap(seconds / 2, seconds * 3 / 4));
+                double after = median(values.subMap(seconds * 3 / 4, seconds + 1));
+                boolean level = after - before <= Math.max(resource.noise(), before * TOLERATED_GROWTH);
+                String verdict =
+                        Double.isNaN(after - before) ? "too few samples" : level ? "levelled off" : "STILL GROWING";
+                System.out.printf(
+                        "%-20s %s: %6.1f in the third quarter, %6.1f in the last: %s%n",
+                        resource.title(), name(id), before, after, verdict);
+            }
+        }
+    }
+
+    private double cores(String series, long pid, long second, double seconds) {
+        Duration total = ProcessHandle.of(pid)
+                .flatMap(process -> process.info().totalCpuDuration())
+                .orElse(Duration.ZERO);
+        Duration before = cpuByPid.put(pid, total);
+        double cores = before == null ? 0 : total.minus(before).toMillis() / 1e3 / seconds;
+        charts.add("processor cores", series, second, cores);
+        return cores;
+    }
+
+    /** Returns no metrics for a node that is starting or too busy to answer. */
+    private String scrape(int id) {
+        try {
+            return nodes.get(id, "/metrics").body();
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
+    /** Returns the number at the end of the first line with this prefix, or NaN. */
+    private static double value(String text, String prefix) {
+        return text.lines()
+                .filter(line -> line.startsWith(prefix))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+                .findFirst()
+                .orElse(Double.NaN);
+    }
+
+    private double last(Resource resource) {
+        var last = charts.series(resource.title(), name(1)).lastEntry();
+        return last == null ? Double.NaN : last.getValue();
+    }
+
+    private static double median(Map<Long, Double> values) {
+        return values.values().stream()
+                .sorted()
+                .skip(values.size() / 2)
+                .findFirst()
+                .orElse(Double.NaN);
+    }
+
+    /** Unlike {@link Files#walk}, this tolerates files that are deleted meanwhile. */
+    private static long size(File file) {
+        File[] children = file.listFiles();
+        return children == null
+                ? file.length()
+                : Arrays.stream(children).mapToLong(Monitor::size).sum();
+    }
+
+    private static String name(int id) {
+        return "node " + id;
+    }
+}

@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The workloads, checks and plots of {@code dev/soak}. */
+@NullMarked
+package io.varve.it.soak;
+
+import org.jspecify.annotations.NullMarked;
