@@ -3,7 +3,8 @@ package io.varve.replication;
 
 import io.varve.loop.Loop;
 import io.varve.loop.LoopThread;
-import io.varve.replication.port.CatchUps;
+import io.varve.replication.port.NodePush;
+import io.varve.storage.TailBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -11,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partition loops of a node, about one per core, and the tail cache that they share in equal parts. A partition stays on the loop that it was
+ * The partition loops of a node, about one per core, and the tail cache that they share. A partition stays on the loop that it was
  * given. *Thread-safe.*
  */
 public final class LoopGroup implements AutoCloseable {
@@ -24,16 +25,16 @@ public final class LoopGroup implements AutoCloseable {
     }
 
     public LoopGroup(int loops, long tailCacheBytes, Loop.Factory factory) {
-        this(loops, tailCacheBytes, factory, new CatchUps(CatchUps.PLACES));
+        this(loops, tailCacheBytes, factory, new NodePush());
     }
 
-    /** @param catchUps whom the leaders among the partitions read from the disk for */
-    public LoopGroup(int loops, long tailCacheBytes, Loop.Factory factory, CatchUps catchUps) {
+    public LoopGroup(int loops, long tailCacheBytes, Loop.Factory factory, NodePush push) {
         if (loops < 1) {
             throw new IllegalArgumentException("a node needs at least 1 partition loop, not " + loops);
         }
+        TailBudget tail = new TailBudget(tailCacheBytes);
         for (int i = 0; i < loops; i++) {
-            this.loops.add(new PartitionLoop("partition-loop-" + i, factory, tailCacheBytes / loops, catchUps));
+            this.loops.add(new PartitionLoop("partition-loop-" + i, factory, tail, push));
         }
     }
 
@@ -57,11 +58,6 @@ public final class LoopGroup implements AutoCloseable {
     /** A sign of life from a node (P23). */
     public void linkHeard(int node) {
         loops.forEach(loop -> loop.post(() -> loop.linkHeard(node)));
-    }
-
-    /** The link to a node holds too much, or no longer does. */
-    public void linkPressed(int node, boolean pressed) {
-        loops.forEach(loop -> loop.post(() -> loop.replicas().linkPressed(node, pressed)));
     }
 
     /** Whether this node has not heard a controller for 0.8 of a session: then reads and appends with acks 0 and 1 are refused. */

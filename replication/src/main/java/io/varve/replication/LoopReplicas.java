@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 final class LoopReplicas {
     private final Set<ReplicaShell> replicas = new LinkedHashSet<>();
     private final Set<Integer> up = new TreeSet<>();
-    private final Set<Integer> pressed = new TreeSet<>();
     private final Map<Integer, Long> heard = new TreeMap<>();
     private boolean isolated;
     private @Nullable String diskFull;
@@ -21,7 +20,6 @@ final class LoopReplicas {
     void add(ReplicaShell replica) {
         replicas.add(replica);
         up.forEach(replica::linkUp);
-        pressed.forEach(node -> replica.linkPressed(node, true));
         if (isolated) {
             replica.isolated(true);
         }
@@ -41,7 +39,6 @@ final class LoopReplicas {
 
     void linkDown(int node) {
         up.remove(node);
-        pressed.remove(node);
         heard.remove(node);
         each(replica -> replica.linkDown(node));
     }
@@ -53,15 +50,6 @@ final class LoopReplicas {
     /** When each node gave its last sign of life. */
     Map<Integer, Long> heard() {
         return heard;
-    }
-
-    void linkPressed(int node, boolean now) {
-        if (now) {
-            pressed.add(node);
-        } else {
-            pressed.remove(node);
-        }
-        each(replica -> replica.linkPressed(node, now));
     }
 
     void isolated(boolean now) {

@@ -2,7 +2,8 @@
 package io.varve.replication;
 
 import io.varve.loop.Loop;
-import io.varve.replication.port.CatchUps;
+import io.varve.replication.port.NodePush;
+import io.varve.storage.TailBudget;
 import io.varve.storage.TailCache;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -37,16 +38,16 @@ public final class PartitionLoop implements AutoCloseable {
     private final LoopReplicas replicas = new LoopReplicas();
     private final LoopOutbox outbox = new LoopOutbox();
     private final TailCache tailCache;
-    private final CatchUps catchUps;
+    private final NodePush push;
     private final Loop loop;
     private boolean ticks; // the next tick is on its way
     private boolean closed;
 
-    PartitionLoop(String name, Loop.Factory loops, long tailCacheBytes, CatchUps catchUps) {
+    PartitionLoop(String name, Loop.Factory loops, TailBudget tail, NodePush push) {
         this.name = name;
-        this.tailCache = new TailCache(tailCacheBytes);
-        this.catchUps = catchUps;
+        this.push = push;
         this.loop = loops.open(name, this::endOfTurn);
+        this.tailCache = tail.open(loop::post);
     }
 
     /** Brings an event, unless too many wait or the loop is closed; false: it will not run. */
@@ -108,8 +109,8 @@ public final class PartitionLoop implements AutoCloseable {
     }
 
     /** Of the whole node. */
-    CatchUps catchUps() {
-        return catchUps;
+    NodePush push() {
+        return push;
     }
 
     /** Confined to the partition loop. */

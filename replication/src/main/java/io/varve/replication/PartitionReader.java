@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.Unpooled;
 import io.varve.record.BatchHeader;
+import io.varve.replication.port.ReplicationCounters.Reader;
 import io.varve.replication.producer.AbortedRanges;
 import io.varve.storage.AbortedRange;
 import io.varve.storage.Chunk;
@@ -346,6 +347,7 @@ public final class PartitionReader {
                         }
                     }
                     listener.onRead(batches.capacity());
+                    source.loop().push().counters().missedTail(Reader.CONSUMER, batches.readableBytes());
                 }
             } catch (Throwable t) {
                 failure = t;

@@ -28,8 +28,8 @@ public interface ReplicaProbe {
     /** Called when a message to a follower was refused because the queue is full. */
     default void busy() {}
 
-    /** Called when the link to a node applies backpressure. */
-    default void pressed(int node) {}
+    /** Called when a session that waited for push credit gets its turn (P58). */
+    default void waitedForCredit() {}
 
     /** Called at the end of a turn that had an event for this partition. */
     default void turnEnded(Partition partition) {}

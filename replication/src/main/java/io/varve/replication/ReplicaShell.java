@@ -2,7 +2,7 @@
 package io.varve.replication;
 
 import io.varve.replication.leader.Leader;
-import io.varve.replication.port.CatchUps;
+import io.varve.replication.port.NodePush;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.port.Resignation;
@@ -163,14 +163,6 @@ final class ReplicaShell extends LoopMember {
 
     void linkDown(int node) {
         replica.linkDown(node, loop.nowNanos());
-        touched();
-    }
-
-    void linkPressed(int node, boolean pressed) {
-        replica.linkPressed(node, pressed);
-        if (pressed) {
-            runtime.probe().pressed(node);
-        }
         touched();
     }
 
@@ -374,8 +366,13 @@ final class ReplicaShell extends LoopMember {
         }
 
         @Override
-        public CatchUps catchUps() {
-            return loop.catchUps();
+        public NodePush push() {
+            return loop.push();
+        }
+
+        @Override
+        public void creditGranted() {
+            post(runtime.probe()::waitedForCredit);
         }
 
         @Override

@@ -4,7 +4,8 @@ package io.varve.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.loop.Loop;
-import io.varve.replication.port.CatchUps;
+import io.varve.replication.port.NodePush;
+import io.varve.storage.TailBudget;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -19,7 +20,7 @@ class PartitionLoopTest {
     private final Deque<Runnable> scheduled = new ArrayDeque<>();
     private final List<String> told = new ArrayList<>();
     private final PartitionLoop loop =
-            new PartitionLoop("loop", (name, endOfTurn, onFailure) -> new ByHand(), 0, new CatchUps(1));
+            new PartitionLoop("loop", (name, endOfTurn, onFailure) -> new ByHand(), new TailBudget(0), new NodePush());
     private long delayNanos;
     private long now;
 

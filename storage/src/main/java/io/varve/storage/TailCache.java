@@ -2,32 +2,23 @@
 package io.varve.storage;
 
 import java.util.ArrayDeque;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The newest chunks of the logs of one loop, kept for tailing readers under one byte budget: the chunk that was added longest ago goes first, whose
- * log it is. A node with several loops gives each its share.
+ * The newest chunks of the logs of one loop, for followers and consumers that are near the end. The oldest chunk is evicted first, whichever log
+ * it belongs to.
  *
- * <p><i>confined to the partition loop</i>
+ * <p><i>Confined to the partition loop.</i>
  */
 public final class TailCache implements AutoCloseable {
-    /** A chunk also takes about 270 bytes of heap. Without a limit on their number, transaction markers or single records would exhaust it. */
-    private static final int BUDGET_BYTES_PER_CHUNK = 1024;
+    private record Addition(LogTail tail, long position) {}
 
-    /** The limit on the number of chunks is never lower, because so few take little heap. */
-    private static final int CHUNK_LIMIT_MIN = 4096;
-
-    private final long budgetBytes;
-    private final long chunkLimit;
-    private final ArrayDeque<LogTail> additions = new ArrayDeque<>();
+    private final TailBudget budget;
+    private final ArrayDeque<Addition> additions = new ArrayDeque<>();
     private long sizeBytes;
+    private volatile long oldestPosition = Long.MAX_VALUE; // volatile: other loops check whether this one must evict
 
-    public TailCache(long budgetBytes) {
-        if (budgetBytes < 0) {
-            throw new IllegalArgumentException("budgetBytes " + budgetBytes + " is negative");
-        }
-        this.budgetBytes = budgetBytes;
-        this.chunkLimit = Math.max(CHUNK_LIMIT_MIN, budgetBytes / BUDGET_BYTES_PER_CHUNK);
+    TailCache(TailBudget budget) {
+        this.budget = budget;
     }
 
     /** The tail of one more log, empty. */
@@ -35,38 +26,40 @@ public final class TailCache implements AutoCloseable {
         return new LogTail(this);
     }
 
-    /** Invariant: sizeBytes <= budgetBytes after every call. */
     public long sizeBytes() {
         return sizeBytes;
-    }
-
-    public long budgetBytes() {
-        return budgetBytes;
     }
 
     /** Releases every chunk of every log. */
     @Override
     public void close() {
-        evictTo(0);
+        while (!additions.isEmpty()) {
+            additions.remove().tail().evictOldest();
+        }
+        oldestPosition = Long.MAX_VALUE;
     }
 
     void added(LogTail tail, long bytes) {
-        additions.add(tail);
+        additions.add(new Addition(tail, budget.add(this, bytes)));
         sizeBytes += bytes;
-        evictTo(budgetBytes);
+        evictExpired();
     }
 
     void removed(long bytes) {
         sizeBytes -= bytes;
     }
 
-    private void evictTo(long limitBytes) {
-        while (sizeBytes > limitBytes || additions.size() > chunkLimit) {
-            @Nullable LogTail oldest = additions.poll();
-            if (oldest == null) {
-                throw new IllegalStateException("the tail cache counts " + sizeBytes + " bytes but has no chunk");
-            }
-            oldest.evictOldest();
+    long oldestPosition() {
+        return oldestPosition;
+    }
+
+    void evictExpired() {
+        // After a truncation, a log's chunks outlive their positions, so the size is checked as well.
+        while (!additions.isEmpty()
+                && (budget.isExpired(additions.element().position()) || sizeBytes > budget.limitBytes())) {
+            additions.remove().tail().evictOldest();
         }
+        oldestPosition =
+                additions.isEmpty() ? Long.MAX_VALUE : additions.element().position();
     }
 }

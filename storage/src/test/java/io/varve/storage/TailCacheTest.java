@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -33,7 +35,7 @@ class TailCacheTest {
 
     @Test
     void shouldEvictWhatWasAddedFirstWhoseverItIs() {
-        try (TailCache cache = new TailCache(3L * SIZE)) {
+        try (TailCache cache = new TailBudget(3L * SIZE).open(Runnable::run)) {
             LogTail a = cache.newTail();
             LogTail b = cache.newTail();
             add(a, 0);
@@ -50,8 +52,26 @@ class TailCacheTest {
     }
 
     @Test
+    void shouldLetOneBusyLoopTakeTheWholeBudgetFromIdleOnes() {
+        TailBudget budget = new TailBudget(32L * SIZE);
+        List<TailCache> caches =
+                Stream.generate(() -> budget.open(Runnable::run)).limit(32).toList();
+        caches.forEach(cache -> add(cache.newTail(), 0));
+
+        LogTail busy = caches.get(0).newTail();
+        for (int i = 0; i < 40; i++) {
+            add(busy, i);
+            assertThat(caches.stream().mapToLong(TailCache::sizeBytes).sum()).isLessThanOrEqualTo(36L * SIZE);
+        }
+
+        assertThat(busy.size()).isEqualTo(32);
+        assertThat(caches.subList(1, 32)).allMatch(cache -> cache.sizeBytes() == 0);
+        caches.forEach(TailCache::close);
+    }
+
+    @Test
     void shouldKeepOnlyOneSmallChunkForEachKibibyteOfItsBudget() {
-        try (TailCache cache = new TailCache(5_000 * 1024)) {
+        try (TailCache cache = new TailBudget(5_000 * 1024).open(Runnable::run)) {
             LogTail tail = cache.newTail();
             for (int i = 0; i < 5_010; i++) {
                 add(tail, i);
@@ -63,7 +83,7 @@ class TailCacheTest {
 
     @Test
     void shouldFindEveryOffsetOfARingThatHasTurned() {
-        try (TailCache cache = new TailCache(20L * SIZE)) {
+        try (TailCache cache = new TailBudget(20L * SIZE).open(Runnable::run)) {
             LogTail tail = cache.newTail();
             for (int i = 0; i < 100; i++) {
                 add(tail, i);
@@ -77,7 +97,7 @@ class TailCacheTest {
 
     @Test
     void shouldForgetWhatATruncationRemovesAndWhatDoesNotFollow() {
-        try (TailCache cache = new TailCache(3L * SIZE)) {
+        try (TailCache cache = new TailBudget(3L * SIZE).open(Runnable::run)) {
             LogTail tail = cache.newTail();
             add(tail, 0);
             add(tail, 1);
@@ -96,7 +116,7 @@ class TailCacheTest {
 
     @Test
     void shouldKeepNoChunkThatIsLargerThanTheBudget() {
-        try (TailCache cache = new TailCache(SIZE - 1)) {
+        try (TailCache cache = new TailBudget(SIZE - 1).open(Runnable::run)) {
             LogTail tail = cache.newTail();
             add(tail, 0);
             assertThat(tail.find(0)).isNull();

@@ -15,6 +15,7 @@ import io.varve.node.metrics.GroupMetrics;
 import io.varve.node.metrics.NodeGauges;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.metrics.PartitionMetrics;
+import io.varve.node.metrics.PushMetrics;
 import io.varve.node.metrics.ReplicationMetrics;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.TaskHealth;
@@ -252,6 +253,7 @@ public final class ClusterNode implements AutoCloseable {
         NodeGauges.bindDisk(metrics.registry(), disk, config.storage().directory());
         NodeGauges.bindMetadata(metrics.registry(), partitions.partitions().follower());
         NodeGauges.bindChunks(metrics.registry());
+        PushMetrics.bind(metrics.registry(), base.threads().push());
         NodeGauges.bindAccess(metrics.registry(), listeners::refusedConnections, base.access()::unchecked);
         metrics.bindProcess();
     }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.OperatingSystemMXBean;
 import io.varve.node.config.MemoryConfig;
+import io.varve.node.config.MemoryPlan;
 import java.lang.management.ManagementFactory;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -20,9 +20,10 @@ final class MemoryCheck {
 
     static void warn(MemoryConfig memory) {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
-            long heap = Runtime.getRuntime().maxMemory();
-            complaint(heap, directMax(heap), system.getTotalMemorySize()).ifPresent(LOG::warn);
-            complaint(memory, directMax(heap)).ifPresent(LOG::warn);
+            long heap = MemoryPlan.CURRENT.heapBytes();
+            long direct = MemoryPlan.CURRENT.directBytes();
+            complaint(heap, direct, system.getTotalMemorySize()).ifPresent(LOG::warn);
+            complaint(memory, MemoryPlan.CURRENT).ifPresent(LOG::warn);
         }
     }
 
@@ -32,31 +33,23 @@ final class MemoryCheck {
                 ? Optional.empty()
                 : Optional.of(
                         ("%d MiB of heap (-Xmx), %d MiB of direct memory (-XX:MaxDirectMemorySize) and %d MiB of JVM"
-                                        + " overhead exceed the %d MiB of this machine or container, so the kernel may kill the node"
-                                        + " under load; add memory, or lower these options")
+                            + " overhead exceed the %d MiB of this machine or container, so the kernel may kill the"
+                            + " node under load; add memory, or lower these options")
                                 .formatted(heap >> 20, direct >> 20, REST_BYTES >> 20, total >> 20));
     }
 
-    static Optional<String> complaint(MemoryConfig memory, long direct) {
+    static Optional<String> complaint(MemoryConfig memory, MemoryPlan plan) {
         long budgets = memory.chunkBudgetBytes() + memory.readBudgetBytes() + memory.tailCacheBytes();
         // A batch can wait for its segment after the tail cache has evicted it. The read cache adds nothing, because it
         // borrows from the read budget.
-        long writeBehind = DataDirectoryStep.journalSettings(memory).writeBehindBytes();
-        return budgets + writeBehind <= direct
+        long more = DataDirectoryStep.journalSettings(memory).writeBehindBytes() + plan.replicationBytes();
+        return budgets + more <= plan.directBytes()
                 ? Optional.empty()
                 : Optional.of(
-                        ("chunk.budget.bytes, read.budget.bytes and tail.cache.bytes add up to %d MiB, and batches that"
-                                        + " wait for their segments take up to %d MiB more, but the node has %d MiB of direct memory"
-                                        + " and can run out of it: lower these settings, or raise -XX:MaxDirectMemorySize")
-                                .formatted(budgets >> 20, writeBehind >> 20, direct >> 20));
-    }
-
-    /** Unless it is set, as much as the heap. */
-    private static long directMax(long heap) {
-        HotSpotDiagnosticMXBean options = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-        long set = options == null
-                ? 0
-                : Long.parseLong(options.getVMOption("MaxDirectMemorySize").getValue());
-        return set == 0 ? heap : set;
+                        ("chunk.budget.bytes, read.budget.bytes and tail.cache.bytes add up to %d MiB, and replication"
+                            + " and batches that wait for their segments take up to %d MiB more, but the node has %d"
+                            + " MiB of direct memory and can run out of it: lower these settings, or raise"
+                            + " VARVE_MEMORY")
+                                .formatted(budgets >> 20, more >> 20, plan.directBytes() >> 20));
     }
 }

@@ -4,11 +4,14 @@ package io.varve.node.bootstrap;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
+import io.varve.node.config.MemoryPlan;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.push.NetworkLoop;
 import io.varve.node.upkeep.ProducerEviction;
 import io.varve.replication.BacklogReads;
 import io.varve.replication.LoopGroup;
+import io.varve.replication.port.CatchUps;
+import io.varve.replication.port.NodePush;
 import io.varve.replication.producer.ProducerMemory;
 import io.varve.storage.ReadCache;
 import io.varve.transport.EventLoops;
@@ -32,6 +35,8 @@ final class ThreadsStep implements NodeStep {
 
     private final NodeConfig config;
     private final ReadCache readCache;
+    private final NodePush push =
+            new NodePush(CatchUps.PLACES, MemoryPlan.CURRENT.livePushBytes(), MemoryPlan.CURRENT.catchUpPushBytes());
     private final StateMemory stateMemory;
     private final ProducerMemory producerMemory;
     private @Nullable LoopGroup loops;
@@ -64,7 +69,10 @@ final class ThreadsStep implements NodeStep {
         EventLoops carrying = EventLoops.open("network", config.threads().network());
         network = carrying;
         loops = new LoopGroup(
-                config.threads().partitionLoops(), config.memory().tailCacheBytes(), NetworkLoop.factory(carrying));
+                config.threads().partitionLoops(),
+                config.memory().tailCacheBytes(),
+                NetworkLoop.factory(carrying),
+                push);
         coldReads = ThreadPools.fixed("cold-read", config.threads().coldReads());
         backlogReads = ThreadPools.fixed("backlog-read", config.threads().coldReads());
         calls = ThreadPools.fixed("call", 2 * config.threads().network());
@@ -83,6 +91,10 @@ final class ThreadsStep implements NodeStep {
     /** Recompresses the batches of topics that set a compression type. */
     ExecutorService codecs() {
         return Objects.requireNonNull(codecs);
+    }
+
+    NodePush push() {
+        return push;
     }
 
     LoopGroup loops() {

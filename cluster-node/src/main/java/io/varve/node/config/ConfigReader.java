@@ -100,11 +100,13 @@ public final class ConfigReader {
                 values.take(SettingKeys.COLD_READ_THREADS),
                 values.take(SettingKeys.PARTITION_LOOPS),
                 values.take(SettingKeys.NETWORK_THREADS));
+        long maxBatchBytes = values.take(SettingKeys.MAX_BATCH);
+        long produceBytes = Math.max(MemoryPlan.CURRENT.produceBytes(), maxBatchBytes);
         var memory = new MemoryConfig(
-                values.take(SettingKeys.CHUNK_BUDGET),
+                values.take(SettingKeys.CHUNK_BUDGET.withFallback(produceBytes)),
                 values.take(SettingKeys.READ_BUDGET),
                 values.take(SettingKeys.TAIL_CACHE),
-                Math.toIntExact(values.take(SettingKeys.MAX_BATCH)),
+                Math.toIntExact(maxBatchBytes),
                 values.take(SettingKeys.QUEUE_PENDING),
                 values.take(SettingKeys.STATE_MEMORY));
         if (memory.maxBatchBytes() > memory.chunkBudgetBytes()) {

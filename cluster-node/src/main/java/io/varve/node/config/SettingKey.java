@@ -38,6 +38,10 @@ record SettingKey<T>(
         this(name, parser, fallback, required, unit, range, description, "");
     }
 
+    SettingKey<T> withFallback(T value) {
+        return new SettingKey<>(name, parser, value, required, unit, range, description, defaultNote);
+    }
+
     static SettingKey<Integer> whole(String name, int fallback, int min, int max, String unit, String description) {
         return new SettingKey<>(
                 name,

@@ -170,22 +170,24 @@ final class SettingKeys {
             .withDefaultNote("0, or 1000 with security: on");
 
     static final SettingKey<Integer> IO_THREADS = whole(
-            "io.threads",
-            8,
-            1,
-            256,
-            "threads",
-            "The number of threads that write and flush partition logs. Raise it for a disk that benefits"
-                    + " from more concurrent flushes.");
+                    "io.threads",
+                    Math.max(8, cores()),
+                    1,
+                    256,
+                    "threads",
+                    "The number of threads that write and flush partition logs. Raise it for a disk that benefits"
+                            + " from more concurrent flushes.")
+            .withDefaultNote("one per core, and at least 8");
     static final SettingKey<Integer> COLD_READ_THREADS = whole(
-            "cold.read.threads",
-            4,
-            1,
-            256,
-            "threads",
-            "The number of threads that read records from disk when they are not in the tail cache. Raise"
-                    + " it when many consumers are far behind. Consumers have this many threads, and replication"
-                    + " has as many of its own.");
+                    "cold.read.threads",
+                    Math.max(4, cores() / 2),
+                    1,
+                    256,
+                    "threads",
+                    "The number of threads that read records from disk when they are not in the tail cache. Raise it"
+                        + " when many consumers are far behind. Consumers have this many threads, and replication has"
+                        + " as many of its own.")
+            .withDefaultNote("one per two cores, and at least 4");
     static final SettingKey<Integer> PARTITION_LOOPS = whole(
                     "partition.loops",
                     cores(),
@@ -206,29 +208,32 @@ final class SettingKeys {
             .withDefaultNote("one per core");
 
     static final SettingKey<Long> CHUNK_BUDGET = bytes(
-            "chunk.budget.bytes",
-            64 * MIB,
-            MIB,
-            64 * GIB,
-            "The direct memory for batches that were received from producers and are not yet"
-                    + " acknowledged. When it is used up, the node applies backpressure to producers. It must be at"
-                    + " least max.batch.bytes. Raise it for many producers that write at once.");
+                    "chunk.budget.bytes",
+                    MemoryPlan.CURRENT.produceBytes(),
+                    MIB,
+                    64 * GIB,
+                    "The direct memory for batches that were received from producers and are not yet acknowledged."
+                            + " When it is used up, the node applies backpressure to producers. It must be at least"
+                            + " max.batch.bytes. Raise it for many producers that write at once.")
+            .withDefaultNote("5/32 of the direct memory, and at least max.batch.bytes");
     static final SettingKey<Long> READ_BUDGET = bytes(
-            "read.budget.bytes",
-            64 * MIB,
-            MIB,
-            64 * GIB,
-            "The direct memory for batches that were read for consumers and are not yet sent. When it is"
-                    + " used up, further reads wait. Raise it for many consumers that read at once."
-                    + " While it is unused, a quarter of it caches file reads that consumers share.");
+                    "read.budget.bytes",
+                    MemoryPlan.CURRENT.readBytes(),
+                    MIB,
+                    64 * GIB,
+                    "The direct memory for batches that were read for consumers and are not yet sent. When it is"
+                            + " used up, further reads wait. Raise it for many consumers that read at once."
+                            + " While it is unused, a quarter of it caches file reads that consumers share.")
+            .withDefaultNote("5/32 of the direct memory");
     static final SettingKey<Long> TAIL_CACHE = bytes(
-            "tail.cache.bytes",
-            64 * MIB,
-            0,
-            64 * GIB,
-            "The direct memory that caches the newest batches of all partitions, so that consumers near"
-                    + " the end of a log are served without file reads. Raise it when consumers that lag only a"
-                    + " little miss the cache.");
+                    "tail.cache.bytes",
+                    MemoryPlan.CURRENT.tailBytes(),
+                    0,
+                    64 * GIB,
+                    "The direct memory that caches the newest batches of all partitions, so that consumers near"
+                            + " the end of a log are served without file reads. Raise it when consumers that lag only a"
+                            + " little miss the cache.")
+            .withDefaultNote("3/16 of the direct memory, and at most a quarter of the heap");
     static final SettingKey<Long> MAX_BATCH = bytes(
             "max.batch.bytes",
             8 * MIB,
@@ -293,12 +298,13 @@ final class SettingKeys {
             "How often the node looks for logs that are due for compaction. Lower it for compacted topics"
                     + " whose keys are overwritten very quickly.");
     static final SettingKey<Long> COMPACTION_RATE = bytes(
-            "compaction.bytes.per.second",
-            32 * MIB,
-            64 << 10,
-            64 * GIB,
-            "The maximum rate at which compaction reads and writes, both counted together. Raise it to"
-                    + " finish compaction sooner, or lower it to leave more disk bandwidth to clients.");
+                    "compaction.bytes.per.second",
+                    Math.min(256, Math.max(32, 8 * cores())) * MIB,
+                    64 << 10,
+                    64 * GIB,
+                    "The maximum rate at which compaction reads and writes, both counted together. Raise it to"
+                            + " finish compaction sooner, or lower it to leave more disk bandwidth to clients.")
+            .withDefaultNote("8 MiB per core, from 32 to 256 MiB");
     static final SettingKey<Long> COMPACTION_KEY_MAP = bytes(
             "compaction.key.map.bytes",
             32 * MIB,
@@ -420,9 +426,7 @@ final class SettingKeys {
             .withDefaultNote("64 MiB, or an eighth of the heap if that is less");
     static final SettingKey<Long> STATE_MEMORY = bytes(
                     "state.memory.bytes",
-                    Math.max(
-                            Runtime.getRuntime().maxMemory() / 4,
-                            Runtime.getRuntime().maxMemory() / 8 * 7 - 48 * MIB),
+                    MemoryPlan.CURRENT.stateBytes(),
                     64 << 10,
                     1024 * GIB,
                     "The heap for stored state: partitions, producers, groups, transactional ids, queues and MQTT"

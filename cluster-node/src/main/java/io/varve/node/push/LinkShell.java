@@ -267,10 +267,4 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
             world.loops().linkHeard(peer);
         }
     }
-
-    @Override
-    public void pressed(boolean pressed) {
-        deliveries.flush();
-        world.loops().linkPressed(peer, pressed);
-    }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.push;
 
+import io.varve.node.config.MemoryPlan;
 import io.varve.replication.link.InboxSettings;
 import io.varve.replication.link.LinkSettings;
 import io.varve.transport.ChannelSettings;
@@ -31,8 +32,10 @@ public record PushSettings(
      */
     public static PushSettings forBatchesUpTo(int maxBatchBytes, String userAgent) {
         int frameBytes = LinkSettings.DEFAULT.limits().frameBytes();
+        LinkSettings.Limits limits =
+                LinkSettings.DEFAULT.limits().withStreamInFlightBytes(MemoryPlan.CURRENT.streamInFlightBytes());
         return new PushSettings(
-                LinkSettings.DEFAULT,
+                new LinkSettings(LinkSettings.Times.DEFAULT, limits),
                 InboxSettings.DEFAULT,
                 Math.max(maxBatchBytes, frameBytes),
                 50,

@@ -4,25 +4,17 @@ package io.varve.node.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.node.config.MemoryConfig;
+import io.varve.node.config.MemoryPlan;
 import org.junit.jupiter.api.Test;
 
 class MemoryCheckTest {
     @Test
-    void shouldWarnOfBudgetsThatExceedTheDirectMemory() {
-        MemoryConfig defaults = new MemoryConfig(64 << 20, 64 << 20, 64 << 20, 8 << 20, 64 << 20, 176 << 20);
-
-        assertThat(MemoryCheck.complaint(defaults, 256 << 20)).isEmpty();
-        assertThat(MemoryCheck.complaint(defaults, 128 << 20).orElseThrow()).contains("192 MiB", "128 MiB");
-    }
-
-    @Test
-    void shouldCountTheBatchesThatWaitForTheirSegments() {
-        MemoryConfig defaults = new MemoryConfig(64 * MIB, 64 * MIB, 64 * MIB, 8 << 20, 64 * MIB, 176 * MIB);
-        assertThat(MemoryCheck.complaint(defaults, 224 * MIB)).isEmpty();
-        assertThat(MemoryCheck.complaint(defaults, 223 * MIB).orElseThrow()).contains("32 MiB more");
-
-        MemoryConfig largeCache = new MemoryConfig(64 * MIB, 64 * MIB, 1024 * MIB, 8 << 20, 64 * MIB, 176 * MIB);
-        assertThat(MemoryCheck.complaint(largeCache, 1200 * MIB).orElseThrow()).contains("256 MiB more");
+    void shouldWarnOfBudgetsThatLeaveNoRoomForReplicationAndWriteBehind() {
+        var plan = new MemoryPlan(256 * MIB, 256 * MIB);
+        MemoryConfig defaults = new MemoryConfig(40 * MIB, 40 * MIB, 48 * MIB, 8 << 20, 32 * MIB, 176 * MIB);
+        assertThat(MemoryCheck.complaint(defaults, plan)).isEmpty();
+        MemoryConfig raised = new MemoryConfig(64 * MIB, 64 * MIB, 64 * MIB, 8 << 20, 32 * MIB, 176 * MIB);
+        assertThat(MemoryCheck.complaint(raised, plan).orElseThrow()).contains("192 MiB", "80 MiB more", "256 MiB");
     }
 
     private static final long MIB = 1 << 20;

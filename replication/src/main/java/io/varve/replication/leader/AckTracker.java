@@ -145,6 +145,16 @@ final class AckTracker {
         return member(id).counts;
     }
 
+    /** Whether at least min ISR other members have more than this replica. */
+    boolean couldCommitWithout(int id) {
+        long own = countedEndOffset(id);
+        int ahead = 0;
+        for (Member member : members) {
+            ahead += member.counts && countedEndOffset(member) > own ? 1 : 0;
+        }
+        return ahead >= minIsr;
+    }
+
     private void advance() {
         if (isrSize < minIsr) { // P15: |isr|, not |maximalIsr|
             return;

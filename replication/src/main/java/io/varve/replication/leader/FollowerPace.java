@@ -38,9 +38,21 @@ final class FollowerPace {
             markEndOffset = leaderEndOffset;
             markNanos = nowNanos;
         }
+        awaitsFlush(nowNanos);
+    }
+
+    /** Notes that the follower must flush before it can have everything. */
+    void awaitsFlush(long nowNanos) {
         if (!flushDue) {
             flushDue = true;
             flushSinceNanos = nowNanos;
+        }
+    }
+
+    /** Excludes the time up to {@code nanos} from a stall. */
+    void notStalledUntil(long nanos) {
+        if (nanos - flushSinceNanos > 0) {
+            flushSinceNanos = nanos;
         }
     }
 

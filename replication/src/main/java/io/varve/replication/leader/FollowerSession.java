@@ -15,6 +15,7 @@ import io.varve.replication.protocol.ReplicaMessage.Truncate;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The leader's side of one follower in one leader epoch: opens sessions (P7), tells where to cut (P8), counts what is acknowledged, begins anew when
@@ -49,6 +50,7 @@ final class FollowerSession {
     final FollowerPace pace;
     final Pusher pusher;
     private final LedEpoch epoch;
+    private final AtomicLong nodeFlushNanos;
     private Stage stage = Stage.WAITING;
     private boolean linkUp;
     private boolean eligible;
@@ -70,14 +72,15 @@ final class FollowerSession {
 
     private boolean cannotFollow;
 
-    FollowerSession(int node, LedEpoch epoch, boolean linkUp, boolean pressed, long nowNanos) {
+    FollowerSession(int node, LedEpoch epoch, boolean linkUp, long nowNanos) {
         this.node = node;
         this.epoch = epoch;
         this.linkUp = linkUp;
         this.eligible = epoch.members().isEligible(node);
         this.dueNanos = nowNanos;
         this.pace = new FollowerPace(epoch.bounds, nowNanos);
-        this.pusher = new Pusher(this, epoch, pressed);
+        this.pusher = new Pusher(this, epoch);
+        this.nodeFlushNanos = epoch.port.push().lastFlushNanos(node, nowNanos);
     }
 
     // ---- what happens to it
@@ -154,6 +157,9 @@ final class FollowerSession {
             stage = Stage.CUTTING;
             dueNanos = timeoutAt(nowNanos);
             sendCut();
+        }
+        if (!pace.isPrompt()) { // P23: neither a busy disk nor a pause of all disks is a stall of this follower.
+            pace.notStalledUntil(epoch.acks.couldCommitWithout(node) ? nodeFlushNanos.get() : nowNanos);
         }
         pace.look(hasAll(), nowNanos);
     }
@@ -322,6 +328,9 @@ final class FollowerSession {
             return;
         }
         long before = epoch.acks.countedEndOffset(node);
+        if (ack.flushedEndOffset() > Math.max(firstOffset, epoch.acks.flushedEndOffset(node))) {
+            nodeFlushNanos.set(nowNanos);
+        }
         epoch.acks.progress(node, ack.writtenEndOffset(), Math.min(ack.flushedEndOffset(), ack.writtenEndOffset()));
         long counted = epoch.acks.countedEndOffset(node);
         durableStartOffset = Math.max(durableStartOffset, ack.durableStartOffset());

@@ -40,7 +40,7 @@ final class Followers {
     }
 
     private FollowerSession newSession(int node, long nowNanos) {
-        return new FollowerSession(node, epoch, links.isUp(node), links.isPressed(node), nowNanos);
+        return new FollowerSession(node, epoch, links.isUp(node), nowNanos);
     }
 
     /** The epoch ended: gives back what is held. */

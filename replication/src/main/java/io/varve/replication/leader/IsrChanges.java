@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.leader;
 
+import io.varve.replication.port.ReplicationCounters.Removal;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.InSyncProposal;
 import io.varve.replication.protocol.InSyncProposal.Member;
@@ -162,7 +163,7 @@ final class IsrChanges {
         List<Integer> stay = new ArrayList<>(state.isr());
         for (FollowerSession follower : followers.all()) {
             if (stay.contains(follower.node) && (follower.pace.isLagging(nowNanos) || follower.cannotFollow())) {
-                stay.remove((Integer) follower.node);
+                remove(stay, follower, follower.cannotFollow() ? Removal.STORAGE_FAILED : Removal.LAGGING);
             }
         }
         for (FollowerSession follower : followers.all()) {
@@ -170,7 +171,7 @@ final class IsrChanges {
                     && follower.pace.isStalled(nowNanos)
                     && !slow.recalls(follower.node);
             if (stalls && stay.contains(follower.node) && stay.size() - 1 >= state.minIsr()) {
-                stay.remove((Integer) follower.node);
+                remove(stay, follower, Removal.FLUSH_STALLED);
                 follower.pace.leavesForFlushes();
             }
         }
@@ -193,8 +194,14 @@ final class IsrChanges {
         for (FollowerSession follower : followers.all()) {
             boolean delaysCommits = durability == Durability.FLUSHED || follower.pace.ackDelayNanos() >= LATE_ACK_NANOS;
             if (delaysCommits && slow.excludes(follower.node)) {
-                isr.remove((Integer) follower.node);
+                remove(isr, follower, Removal.SLOW_NODE);
             }
+        }
+    }
+
+    private void remove(List<Integer> isr, FollowerSession follower, Removal reason) {
+        if (isr.remove((Integer) follower.node)) {
+            epoch.port.push().counters().removed(reason);
         }
     }
 

@@ -124,7 +124,6 @@ public final class Leader {
     public void linkUp(int node, long nowNanos) {
         FollowerSession follower = followers.find(node);
         if (follower != null) {
-            follower.pusher.pressed(false);
             follower.linkUp(nowNanos);
         }
     }
@@ -142,14 +141,6 @@ public final class Leader {
         FollowerSession follower = followers.find(node);
         if (follower != null) {
             follower.pace.heard(nowNanos);
-        }
-    }
-
-    /** The link to a node holds too much, or no longer does: no appends until then. */
-    public void linkPressed(int node, boolean pressed) {
-        FollowerSession follower = followers.find(node);
-        if (follower != null) {
-            follower.pusher.pressed(pressed);
         }
     }
 

@@ -5,27 +5,20 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /**
- * Whom this node can reach: which links are up, which hold too much, and whether it hears the controller. Outlives every role. *Confined to the partition loop.*
+ * Whom this node can reach: which links are up, and whether it hears the controller. Outlives every role. *Confined to the partition loop.*
  */
 public final class Links {
     private static final int[] NONE = {};
 
     private int[] up = NONE; // node ids: they are few, and thousands of replicas know them
-    private int[] pressed = NONE;
     private boolean isolated;
 
     public void up(int node) {
         up = with(up, node);
-        pressed = without(pressed, node);
     }
 
     public void down(int node) {
         up = without(up, node);
-        pressed = without(pressed, node);
-    }
-
-    public void pressed(int node, boolean now) {
-        pressed = now ? with(pressed, node) : without(pressed, node);
     }
 
     /** Whether no controller was heard for 0.8 of a session. */
@@ -39,10 +32,6 @@ public final class Links {
 
     boolean isUp(int node) {
         return contains(up, node);
-    }
-
-    boolean isPressed(int node) {
-        return contains(pressed, node);
     }
 
     private static boolean contains(int[] nodes, int node) {

@@ -2,6 +2,7 @@
 package io.varve.replication.leader;
 
 import io.varve.replication.port.ReplicaLog;
+import io.varve.replication.port.ReplicationCounters.Reader;
 import io.varve.replication.protocol.CatchUpPace;
 import io.varve.replication.protocol.LeaderPosition;
 import io.varve.replication.protocol.PeerStream;
@@ -13,8 +14,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one follower what it lacks, as far as its window goes: from the chunks in memory on the data stream, as they were staged and before they are
- * written (P14), or from the disk on the catch-up stream, one read at a time. Where the one ends and the other begins, the session moves.
+ * Sends one follower what it lacks, as far as its window and its credit (P58) allow: from the tail cache, before the batches are written (P14), or
+ * else from the disk, one read at a time. A follower outside the ISR that needs the disk moves to the catch-up stream, so that it does not delay the
+ * ISR members, and returns to the data stream when it has caught up or joined the ISR.
  *
  * <p>Owns the chunks that a read handed over until they are sent. *Confined to the partition loop.*
  */
@@ -30,6 +32,7 @@ final class Pusher {
 
     private final FollowerSession follower;
     private final LedEpoch epoch;
+    private final PushCredit credit;
     private final InFlight inFlight = new InFlight();
     private final CatchUpSpeed speed = new CatchUpSpeed();
     private CatchUpPace catchUpPace = CatchUpPace.RETURNING;
@@ -37,7 +40,7 @@ final class Pusher {
     private List<Chunk> fromDisk = List.of();
     private @Nullable CatchUpRead reading;
     private int reservedBytes; // charged to the throttle for the latest read
-    private boolean pressed;
+    private long readBytes; // of the read in progress, or of its result
     private long nextOffset;
     private int prevEpoch; // of the record before nextOffset
     private long toldHighWatermark; // what the follower has made its own once everything sent has arrived
@@ -48,14 +51,10 @@ final class Pusher {
     private boolean owesCommit;
     private long owedSinceNanos;
 
-    Pusher(FollowerSession follower, LedEpoch epoch, boolean pressed) {
+    Pusher(FollowerSession follower, LedEpoch epoch) {
         this.follower = follower;
         this.epoch = epoch;
-        this.pressed = pressed;
-    }
-
-    void pressed(boolean now) {
-        pressed = now;
+        this.credit = new PushCredit(epoch, follower.node);
     }
 
     /** How fast it may get what it lacks, from now on. */
@@ -76,7 +75,7 @@ final class Pusher {
     private void leavePlace() {
         if (hasPlace) {
             hasPlace = false;
-            epoch.port.catchUps().leave(this);
+            epoch.port.push().catchUps().leave(this);
         }
     }
 
@@ -87,6 +86,8 @@ final class Pusher {
         reading = null;
         fromDisk.forEach(Chunk::release);
         fromDisk = List.of();
+        readBytes = 0;
+        credit.settle(0);
     }
 
     /** A session streams from {@code offset} on; the follower's record before it is of {@code epochBefore}. */
@@ -109,10 +110,13 @@ final class Pusher {
 
     void push(long nowNanos) {
         while (follower.isStreaming() && hasRoom()) {
-            boolean sent = follower.stream() == PeerStream.DATA ? pushFromTail(nowNanos) : pushFromDisk(nowNanos);
-            if (!sent) {
+            if (!pushNext(nowNanos)) {
                 break;
             }
+        }
+        credit.settle(inFlight.bytes() + readBytes);
+        if (credit.isWaiting()) {
+            follower.pace.awaitsFlush(nowNanos); // The follower returns credit by flushing.
         }
         if (follower.isStreaming()) {
             tellCommitted(nowNanos);
@@ -125,26 +129,58 @@ final class Pusher {
     }
 
     private boolean hasRoom() {
-        return !pressed && (inFlight.isEmpty() || inFlight.bytes() < epoch.bounds.windowBytes());
+        return inFlight.isEmpty() || inFlight.bytes() < epoch.bounds.windowBytes();
     }
 
-    private boolean pushFromTail(long nowNanos) {
-        Chunk first = epoch.log.tail(nextOffset);
-        if (first == null) {
+    /** Returns whether it sent an append. */
+    private boolean pushNext(long nowNanos) {
+        if (!fromDisk.isEmpty()) {
+            return pushFromDisk(nowNanos);
+        }
+        if (reading != null) {
+            return false;
+        }
+        boolean hasAll = nextOffset >= epoch.log.stagedEndOffset();
+        Chunk first = hasAll ? null : epoch.log.tail(nextOffset);
+        boolean isOnData = follower.stream() == PeerStream.DATA;
+        // A follower that moved at the edge of the tail cache would lose that edge during the handshake.
+        if (hasAll || (first != null && !isOnData && isInSync())) {
+            leavePlace();
+            if (!isOnData && inFlight.isEmpty()) {
+                speed.clear();
+                follower.move(PeerStream.DATA, nowNanos);
+            }
+        } else if (first != null) {
+            return pushFromTail(first, nowNanos);
+        } else if (isOnData && !isInSync()) {
             leavePlace();
             if (nextOffset < epoch.log.writtenEndOffset() && inFlight.isEmpty()) {
                 follower.move(PeerStream.CATCH_UP, nowNanos);
             }
+        } else if (nextOffset < epoch.log.writtenEndOffset() && mayRead(nowNanos)) {
+            read(nowNanos);
+        }
+        return false;
+    }
+
+    private boolean isInSync() {
+        return catchUpPace.kind() == CatchUpPace.Kind.IN_SYNC;
+    }
+
+    private boolean pushFromTail(Chunk first, long nowNanos) {
+        if (!isThrottled()) {
+            leavePlace();
+        } else if (!mayRead(nowNanos)) { // P43: the limit also holds for records that are still in memory
             return false;
         }
-        if (isThrottled() && !mayRead(nowNanos)) { // P43: the limit also holds for records that are still in memory
+        long roomBytes = credit.acquire(true, first.sizeBytes(), roomBytes());
+        if (roomBytes == 0) {
             return false;
         }
         List<Chunk> chunks = new ArrayList<>();
-        long roomBytes = roomBytes();
         long bytes = 0;
         for (Chunk chunk = first;
-                chunk != null && chunks.size() < CHUNKS_MAX && (bytes == 0 || bytes + chunk.sizeBytes() <= roomBytes);
+                chunk != null && chunks.size() < CHUNKS_MAX && bytes + chunk.sizeBytes() <= roomBytes;
                 chunk = epoch.log.tail(chunk.endOffset())) {
             chunks.add(chunk.retain());
             bytes += chunk.sizeBytes();
@@ -154,44 +190,42 @@ final class Pusher {
         return true;
     }
 
+    private void read(long nowNanos) {
+        long roomBytes = roomBytes();
+        readBytes = credit.acquire(isInSync(), roomBytes, roomBytes);
+        if (readBytes == 0) {
+            return;
+        }
+        reading = new CatchUpRead(nowNanos);
+        // Charged before the read, or every partition would start one within the same allowance.
+        reservedBytes = isThrottled() ? (int) roomBytes : 0;
+        charge(reservedBytes, nowNanos);
+        // the log's start may lie inside of the batch that the follower needs next
+        epoch.read(Math.max(nextOffset, epoch.log.logStartOffset()), (int) roomBytes, reading);
+    }
+
     private boolean pushFromDisk(long nowNanos) {
-        if (!fromDisk.isEmpty()) {
-            if (follower.hasMissedTombstones(nextOffset)) {
-                follower.begin(nowNanos, 0); // and the follower its log
-                return false;
-            }
-            List<Chunk> chunks = fromDisk;
-            fromDisk = List.of();
-            int bytes = 0;
-            for (Chunk chunk : chunks) {
-                bytes += chunk.sizeBytes();
-            }
-            send(chunks, bytes, nowNanos);
-            charge(bytes - reservedBytes, nowNanos);
-            return true;
+        if (follower.hasMissedTombstones(nextOffset)) {
+            follower.begin(nowNanos, 0); // and the follower its log
+            return false;
         }
-        boolean reachedTail = nextOffset >= epoch.log.stagedEndOffset() || epoch.log.tail(nextOffset) != null;
-        if (reachedTail) {
-            leavePlace();
-            if (inFlight.isEmpty() && reading == null) {
-                speed.clear();
-                follower.move(PeerStream.DATA, nowNanos);
-            }
-        } else if (reading == null && nextOffset < epoch.log.writtenEndOffset() && mayRead(nowNanos)) {
-            reading = new CatchUpRead(nowNanos);
-            // Charged before the read, or every partition would start one within the same allowance.
-            reservedBytes = isThrottled() ? (int) roomBytes() : 0;
-            charge(reservedBytes, nowNanos);
-            // the log's start may lie inside of the batch that the follower needs next
-            epoch.read(Math.max(nextOffset, epoch.log.logStartOffset()), (int) roomBytes(), reading);
+        List<Chunk> chunks = fromDisk;
+        fromDisk = List.of();
+        readBytes = 0;
+        int bytes = 0;
+        for (Chunk chunk : chunks) {
+            bytes += chunk.sizeBytes();
         }
-        return false;
+        epoch.port.push().counters().missedTail(isInSync() ? Reader.ISR_FOLLOWER : Reader.OTHER_FOLLOWER, bytes);
+        send(chunks, bytes, nowNanos);
+        charge(bytes - reservedBytes, nowNanos);
+        return true;
     }
 
     private boolean mayRead(long nowNanos) {
         hasPlace = true;
         boolean isJoining = catchUpPace.bytesPerSecond() > 0 && !isThrottled();
-        return epoch.port.catchUps().mayRead(this, isJoining ? CatchUpPace.IN_SYNC : catchUpPace, nowNanos);
+        return epoch.port.push().catchUps().mayRead(this, isJoining ? CatchUpPace.IN_SYNC : catchUpPace, nowNanos);
     }
 
     /** The limit ends when the leader proposes the follower for the ISR, because commits wait for it from then on (P22). */
@@ -201,7 +235,7 @@ final class Pusher {
 
     private void charge(int bytes, long nowNanos) {
         if (isThrottled()) {
-            epoch.port.catchUps().sent(bytes, catchUpPace, nowNanos);
+            epoch.port.push().catchUps().sent(bytes, catchUpPace, nowNanos);
         }
     }
 
@@ -320,6 +354,7 @@ final class Pusher {
                 fromDisk = fromHere(chunks);
             } else {
                 chunks.forEach(Chunk::release);
+                readBytes = mine ? 0 : readBytes;
             }
             if (beyond) { // retention has removed what comes between
                 follower.readFailed(askedNanos);

@@ -42,8 +42,6 @@ public record LinkSettings(Times times, Limits limits) {
      * @param streamInFlightBytes the same, of all partitions
      * @param frameBytes of one frame, unless it holds a single larger message; also what may be written ahead of the transport
      * @param quantumBytes that a partition may send before it is another one's turn
-     * @param queueHighBytes from here on the leaders are asked to stop
-     * @param queueLowBytes down here they may go on
      * @param queueMaxBytes what exceeds it is refused as BUSY; an empty queue takes a single larger message
      * @param queueMaxMessages the same, in messages
      */
@@ -52,22 +50,19 @@ public record LinkSettings(Times times, Limits limits) {
             long streamInFlightBytes,
             int frameBytes,
             int quantumBytes,
-            long queueHighBytes,
-            long queueLowBytes,
             long queueMaxBytes,
             int queueMaxMessages) {
-        public static final Limits DEFAULT =
-                new Limits(4 << 20, 32 << 20, 1 << 20, 64 << 10, 32 << 20, 16 << 20, 256 << 20, 1 << 16);
+        public static final Limits DEFAULT = new Limits(4 << 20, 32 << 20, 1 << 20, 64 << 10, 256 << 20, 1 << 16);
 
         public Limits {
-            if (quantumBytes < 1
-                    || frameBytes < 1
-                    || queueLowBytes > queueHighBytes
-                    || queueHighBytes > queueMaxBytes) {
+            if (quantumBytes < 1 || frameBytes < 1) {
                 throw new IllegalArgumentException(
-                        "the limits of a link contradict each other: quantum " + quantumBytes + ", frame " + frameBytes
-                                + ", queue " + queueLowBytes + ", " + queueHighBytes + ", " + queueMaxBytes);
+                        "a link's quantum (" + quantumBytes + ") and frame size (" + frameBytes + ") must be positive");
             }
+        }
+
+        public Limits withStreamInFlightBytes(long bytes) {
+            return new Limits(partitionInFlightBytes, bytes, frameBytes, quantumBytes, queueMaxBytes, queueMaxMessages);
         }
     }
 }

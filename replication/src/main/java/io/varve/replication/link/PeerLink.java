@@ -38,7 +38,6 @@ public final class PeerLink {
     private int failures;
     private String lastFailure = "";
     private boolean up;
-    private boolean pressed;
     private boolean stopped;
 
     public PeerLink(NodeIdentity self, int peerNodeId, LinkSettings settings, PeerLinkPort port) {
@@ -162,10 +161,6 @@ public final class PeerLink {
             pulses.add(commit);
         } else {
             queues[kind.ordinal()].add(message);
-        }
-        if (!pressed && queuedBytes() >= limits.queueHighBytes()) {
-            pressed = true;
-            port.pressed(true);
         }
     }
 
@@ -297,10 +292,6 @@ public final class PeerLink {
             probe(streams[kind.ordinal()], nowNanos);
             writeBulk(streams[kind.ordinal()], queues[kind.ordinal()]);
         }
-        if (pressed && queuedBytes() <= settings.limits().queueLowBytes()) {
-            pressed = false;
-            port.pressed(false);
-        }
     }
 
     /** Each stream is a connection of its own, which may be half open while the others are well. */
@@ -346,7 +337,6 @@ public final class PeerLink {
         }
         pulses.clear();
         peerIncarnation = null;
-        pressed = false;
         if (dialled) {
             nextAttemptNanos = nowNanos + backoffNanos();
             failures++;

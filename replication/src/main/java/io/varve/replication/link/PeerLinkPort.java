@@ -31,7 +31,4 @@ public interface PeerLinkPort {
 
     /** Reports that the other node has shown that it is alive (P23). */
     void linkHeard();
-
-    /** Turns backpressure on or off. It is off after {@link #linkUp}. */
-    void pressed(boolean pressed);
 }

@@ -24,10 +24,11 @@ public interface ReplicaPort {
      */
     long nextSession();
 
-    /**
-     * Returns the tracker of the followers that this node's leaders serve from disk. All replicas share one instance.
-     */
-    CatchUps catchUps();
+    /** Returns the budgets and counters that all leaders of this node share. */
+    NodePush push();
+
+    /** Asks for {@code Replica.endOfTurn}, because a session that waited for credit may send (P58). It is called on any thread. */
+    default void creditGranted() {}
 
     /**
      * Sends a message to a follower, and takes ownership of the chunks of an append. The message is silently dropped if

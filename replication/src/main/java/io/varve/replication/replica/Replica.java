@@ -159,14 +159,6 @@ public final class Replica {
         event(() -> asLeader(leader -> leader.linkHeard(node, nowNanos)));
     }
 
-    /** The link to a node holds too much, or no longer does. */
-    public void linkPressed(int node, boolean pressed) {
-        event(() -> {
-            roles.links().pressed(node, pressed);
-            asLeader(leader -> leader.linkPressed(node, pressed));
-        });
-    }
-
     // ---- clients and controller
 
     /** Takes over the append's reference of its chunk; its completion is called exactly once. */

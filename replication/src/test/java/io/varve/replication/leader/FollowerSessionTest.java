@@ -40,18 +40,19 @@ class FollowerSessionTest {
         assertThat(stage.said).noneMatch(line -> line.contains("Commit"));
         stage.pass(MILLIS); // none came since
         assertThat(String.join("\n", stage.said)).isEqualTo("""
-                        2 DATA Open 1 to 20
-                        3 DATA Open 2 to 30
-                        2 DATA Truncate 1 to 0
-                        3 DATA Truncate 2 to 0
-                        2 DATA Append 1 [0, 5) after epoch 0 hw 0
-                        3 DATA Append 2 [0, 5) after epoch 0 hw 0
-                        hw 5
-                        2 DATA Append 1 [5, 6) after epoch 3 hw 5
-                        3 DATA Append 2 [5, 6) after epoch 3 hw 5
-                        hw 6
-                        2 CONTROL Commit 1 hw 6
-                        3 CONTROL Commit 2 hw 6""");
+            2 DATA Open 1 to 20
+            3 DATA Open 2 to 30
+            2 DATA Truncate 1 to 0
+            3 DATA Truncate 2 to 0
+            2 DATA Append 1 [0, 5) after epoch 0 hw 0
+            3 DATA Append 2 [0, 5) after epoch 0 hw 0
+            hw 5
+            2 DATA Append 1 [5, 6) after epoch 3 hw 5
+            3 DATA Append 2 [5, 6) after epoch 3 hw 5
+            hw 6
+            2 CONTROL Commit 1 hw 6
+            3 CONTROL Commit 2 hw 6\
+            """);
         assertThat(stage.answers).containsExactly("1 appended at 0", "2 appended at 5");
     }
 
@@ -318,11 +319,7 @@ class FollowerSessionTest {
         assertThat(stage.said).filteredOn(line -> line.contains("Append")).hasSize(1);
         stage.ack(2, 1, 0);
         assertThat(stage.said).filteredOn(line -> line.contains("Append")).hasSize(2);
-        stage.leader.linkPressed(2, true);
         stage.ack(2, 2, 0);
-        assertThat(stage.said).filteredOn(line -> line.contains("Append")).hasSize(2);
-        stage.leader.linkPressed(2, false);
-        stage.turn();
         assertThat(stage.said).filteredOn(line -> line.contains("Append")).hasSize(3);
     }
 

@@ -6,6 +6,7 @@ import static io.varve.replication.leader.LeaderStage.MILLIS;
 import static io.varve.replication.leader.LeaderStage.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.replication.port.ReplicationCounters.Removal;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.InSyncAnswer.Verdict;
 import io.varve.replication.protocol.NackCode;
@@ -285,6 +286,35 @@ class IsrChangesTest {
         stage.lead(List.of(1, 2)).links(2).streams(2, 0).append(1).ack(2, 1, 0).written(1);
         stage.passAlive(5 * SECOND, 2);
         assertThat(stage.proposals).isEmpty();
+    }
+
+    @Test
+    void shouldNotTakeABusyDiskThatFlushesOtherPartitionsForAStalledOne() {
+        threeInSync().append(1).ack(2, 1).written(1);
+        for (int i = 0; i < 10; i++) {
+            stage.push().lastFlushNanos(3, stage.now).set(stage.now);
+            stage.passAlive(500 * MILLIS, 2, 3);
+        }
+        assertThat(stage.proposals).isEmpty();
+        stage.passAlive(SECOND, 2, 3);
+        assertThat(stage.lastProposed()).containsExactly(1, 2);
+    }
+
+    @Test
+    void shouldRemoveNoFollowerWhenAllDisksPauseTogether() {
+        threeInSync().append(1).passAlive(3 * SECOND, 2, 3);
+        stage.written(1).ack(2, 1).passAlive(500 * MILLIS, 2, 3).ack(3, 1);
+        assertThat(stage.proposals).isEmpty();
+    }
+
+    @Test
+    void shouldRemoveAStalledFollowerForWhichOtherPartitionsHoldAllCredit() { // P58
+        threeInSync();
+        stage.push().live().open(3, () -> {}).acquire(1L << 30, 1L << 30);
+        stage.append(1).ack(2, 1).written(1).passAlive(1_500 * MILLIS, 2, 3);
+        assertThat(stage.said).noneMatch(line -> line.startsWith("3 DATA Append"));
+        assertThat(stage.lastProposed()).containsExactly(1, 2);
+        assertThat(stage.push().counters().removals(Removal.FLUSH_STALLED)).isEqualTo(1);
     }
 
     @Test

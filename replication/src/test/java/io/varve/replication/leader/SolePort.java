@@ -2,7 +2,7 @@
 package io.varve.replication.leader;
 
 import io.varve.replication.InvariantException;
-import io.varve.replication.port.CatchUps;
+import io.varve.replication.port.NodePush;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.port.Resignation;
@@ -12,7 +12,7 @@ import io.varve.replication.protocol.ReplicaMessage;
 
 /** The world of a leader without followers: there is nobody to talk to but those that append. */
 class SolePort implements ReplicaPort {
-    private final CatchUps catchUps = new CatchUps(CatchUps.PLACES);
+    private final NodePush push = new NodePush();
 
     @Override
     public long brokerEpoch() {
@@ -30,8 +30,8 @@ class SolePort implements ReplicaPort {
     }
 
     @Override
-    public CatchUps catchUps() {
-        return catchUps;
+    public NodePush push() {
+        return push;
     }
 
     @Override

@@ -32,7 +32,6 @@ final class FakeLeaders {
     private final String where;
     private long sessions;
     boolean isUp;
-    boolean isPressed;
     long busy;
 
     FakeLeaders(int count, String where) {
@@ -66,7 +65,7 @@ final class FakeLeaders {
 
     void append(int partition, int bytes, PeerLink link, long now) {
         Leader leader = leaders.get(partition);
-        if (leader.streams && !isPressed && leader.nextOffset - leader.ackedOffset < WINDOW) {
+        if (leader.streams && leader.nextOffset - leader.ackedOffset < WINDOW) {
             link.send(leader.kind, LinkMessages.append(partition, leader.session, leader.nextOffset++, bytes), now);
         }
     }
@@ -132,7 +131,6 @@ final class FakeLeaders {
     void up() {
         assertThat(isUp).as("%s: up twice", where).isFalse();
         isUp = true;
-        isPressed = false;
     }
 
     void down() {

@@ -23,8 +23,8 @@ class LaneQueueTest {
     private static final int STREAM_CAP = 10_000;
     private static final int QUANTUM = 1_000;
 
-    private final LaneQueue queue = new LaneQueue(
-            new LinkSettings.Limits(PARTITION_CAP, STREAM_CAP, 2_000, QUANTUM, 50_000, 20_000, 100_000, 1_000));
+    private final LaneQueue queue =
+            new LaneQueue(new LinkSettings.Limits(PARTITION_CAP, STREAM_CAP, 2_000, QUANTUM, 100_000, 1_000));
 
     @AfterEach
     void nothingIsLeft() {

@@ -70,8 +70,8 @@ class PeerLinkRandomTest {
             settings = new LinkSettings(
                     LinkSettings.Times.DEFAULT.withJitterNanos(random.nextInt(20) * MILLI),
                     tight
-                            ? new LinkSettings.Limits(1_500, 4_000, 1_000, 300, 3_000, 1_000, 5_000, 40)
-                            : new LinkSettings.Limits(6_000, 20_000, 3_000, 800, 30_000, 9_000, 60_000, 4_000));
+                            ? new LinkSettings.Limits(1_500, 4_000, 1_000, 300, 5_000, 40)
+                            : new LinkSettings.Limits(6_000, 20_000, 3_000, 800, 60_000, 4_000));
             faultPercent = random.nextInt(4);
             link = new PeerLink(LinkMessages.ONE, 2, settings, this);
             inbox = new PeerInbox(
@@ -151,10 +151,9 @@ class PeerLinkRandomTest {
         }
 
         private void turn() {
-            for (ReplicaMessage.ToLeader answer : List.copyOf(answers)) {
-                leaders.answered(answer, link, now);
+            while (!answers.isEmpty()) { // A full queue answers a leader's reaction at once.
+                leaders.answered(answers.remove(0), link, now);
             }
-            answers.clear();
             inbox.endOfTurn(now);
             link.endOfTurn(now);
             LinkSettings.Limits limits = settings.limits();
@@ -285,12 +284,6 @@ class PeerLinkRandomTest {
 
         @Override
         public void linkHeard() {}
-
-        @Override
-        public void pressed(boolean pressed) {
-            assertThat(leaders.isPressed).as("%s: pressed twice", where).isNotEqualTo(pressed);
-            leaders.isPressed = pressed;
-        }
 
         @Override
         public boolean deliver(int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies, long nowNanos) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class PeerLinkTest {
     private static final LinkSettings SETTINGS = new LinkSettings(
             LinkSettings.Times.DEFAULT.withJitterNanos(3 * MILLI),
-            new LinkSettings.Limits(4_000, 10_000, 2_000, 1_000, 20_000, 10_000, 40_000, 1_000));
+            new LinkSettings.Limits(4_000, 10_000, 2_000, 1_000, 40_000, 1_000));
 
     private final RecordingLinkPort port = new RecordingLinkPort();
     private final PeerLink link = new PeerLink(ONE, 2, SETTINGS, port);
@@ -270,22 +270,6 @@ class PeerLinkTest {
         link.writable(PeerStream.DATA, port.id(PeerStream.DATA));
         link.endOfTurn(now);
         assertThat(port.messages(PeerStream.DATA)).hasSizeGreaterThan(first);
-    }
-
-    @Test
-    void shouldPressAboveTheHighMarkAndReleaseBelowTheLowOne() {
-        up();
-        for (int p = 1; p <= 22; p++) {
-            link.send(PeerStream.DATA, append(p, 1, 0, 900), now);
-        }
-        assertThat(port.said).containsExactly("up", "pressed");
-        for (int p = 1; p <= 22; p++) {
-            link.writable(PeerStream.DATA, port.id(PeerStream.DATA));
-            link.endOfTurn(now);
-            answer(PeerStream.DATA, ack(p, 1, 1));
-        }
-        assertThat(port.said).containsExactly("up", "pressed", "released");
-        assertThat(link.queuedMessages()).isZero();
     }
 
     @Test

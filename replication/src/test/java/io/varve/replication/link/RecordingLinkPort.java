@@ -84,9 +84,4 @@ final class RecordingLinkPort implements PeerLinkPort {
     public void linkHeard() {
         said.add("heard");
     }
-
-    @Override
-    public void pressed(boolean pressed) {
-        said.add(pressed ? "pressed" : "released");
-    }
 }

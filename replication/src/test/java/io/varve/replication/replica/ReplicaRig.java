@@ -14,7 +14,7 @@ import io.varve.replication.ReplicaSettings;
 import io.varve.replication.Role;
 import io.varve.replication.TestBatches;
 import io.varve.replication.leader.Leader;
-import io.varve.replication.port.CatchUps;
+import io.varve.replication.port.NodePush;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.port.Resignation;
@@ -34,7 +34,7 @@ import java.util.UUID;
 
 /** One replica on a log in memory, with everything that it says written down. Node n is registered under broker epoch 100 + n. */
 final class ReplicaRig implements ReplicaPort, AutoCloseable {
-    private final CatchUps catchUps = new CatchUps(CatchUps.PLACES);
+    private final NodePush push = new NodePush();
     static final LogId ID = new LogId(new UUID(7, 7), 0);
     static final List<Integer> NODES = List.of(1, 2, 3);
 
@@ -202,8 +202,8 @@ final class ReplicaRig implements ReplicaPort, AutoCloseable {
     }
 
     @Override
-    public CatchUps catchUps() {
-        return catchUps;
+    public NodePush push() {
+        return push;
     }
 
     @Override

@@ -4,7 +4,7 @@ package io.varve.replication.replica;
 import io.varve.replication.InvariantException;
 import io.varve.replication.MemoryLog;
 import io.varve.replication.ReplicaSettings;
-import io.varve.replication.port.CatchUps;
+import io.varve.replication.port.NodePush;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.port.Resignation;
@@ -53,7 +53,7 @@ final class ReplicaWorld {
     }
 
     final class Node implements ReplicaPort {
-        private final CatchUps catchUps = new CatchUps(CatchUps.PLACES);
+        private final NodePush push = new NodePush();
         final int id;
         final MemoryLog log = new MemoryLog();
         final Replica replica;
@@ -176,8 +176,8 @@ final class ReplicaWorld {
         }
 
         @Override
-        public CatchUps catchUps() {
-            return catchUps;
+        public NodePush push() {
+            return push;
         }
 
         @Override

@@ -88,8 +88,8 @@ final class ReplicaWatch implements ReplicaProbe {
     }
 
     @Override
-    public void pressed(int to) {
-        host.countPressed();
+    public void waitedForCredit() {
+        host.countCreditWait();
     }
 
     /** To be called when something may have been done to the files of what was closed. */

@@ -27,7 +27,6 @@ import io.varve.replication.LoopGroup;
 import io.varve.replication.Partition;
 import io.varve.replication.link.NodeIdentity;
 import io.varve.replication.link.ProtocolRange;
-import io.varve.replication.port.CatchUps;
 import io.varve.replication.port.Resignation;
 import io.varve.simulation.check.WorldEvents;
 import io.varve.simulation.engine.NetStream;
@@ -121,7 +120,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         this.peers = new SimPeers(host.nodeId(), world.network(), this::openLoop);
         this.timedPeers = new TimedPeers(peers);
         LoopGroup partitionLoops =
-                new LoopGroup(PARTITION_LOOPS, TAIL_CACHE_BYTES, this::openLoop, new CatchUps(TightLimits.CATCH_UPS));
+                new LoopGroup(PARTITION_LOOPS, TAIL_CACHE_BYTES, this::openLoop, TightLimits.push(host.nodeId()));
         this.push = new ReplicaPush(
                 self,
                 new PushDependencies(partitionLoops, this::partition, this),

@@ -43,7 +43,7 @@ public final class SimHost {
     private boolean exitClean;
     private long starts;
     private long truncations;
-    private long pressed;
+    private long creditWaits;
     private long busy;
     private boolean ioFaults;
     private boolean rot;
@@ -192,9 +192,9 @@ public final class SimHost {
         truncations++;
     }
 
-    /** A link of its node held too much. */
-    void countPressed() {
-        pressed++;
+    /** A leader on its node waited for push credit. */
+    void countCreditWait() {
+        creditWaits++;
     }
 
     /** A leader on its node was refused, because too much waited somewhere. */
@@ -202,8 +202,8 @@ public final class SimHost {
         busy++;
     }
 
-    long pressed() {
-        return pressed;
+    long creditWaits() {
+        return creditWaits;
     }
 
     long busy() {

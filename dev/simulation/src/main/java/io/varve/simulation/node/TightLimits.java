@@ -9,6 +9,7 @@ import io.varve.queue.state.QueueStates;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.leader.LeaderSettings;
 import io.varve.replication.link.LinkSettings;
+import io.varve.replication.port.NodePush;
 import io.varve.simulation.check.MqttChecks;
 import io.varve.storage.CompactionSettings;
 import io.varve.storage.Durability;
@@ -18,14 +19,11 @@ import java.time.Duration;
 
 /** Bounds of a few batches, so that windows, credit and queues of links are full all the time. */
 final class TightLimits {
-    static final LinkSettings.Limits LINK = new LinkSettings.Limits(1_500, 4_000, 1_000, 300, 3_000, 1_000, 5_000, 60);
+    static final LinkSettings.Limits LINK = new LinkSettings.Limits(1_500, 4_000, 1_000, 300, 5_000, 60);
 
     /** Short sessions: members are lost, and come back, within a run. What is forgotten by the calendar stays: clocks jump by hours. */
     static final GroupSettings GROUPS = new GroupSettings(
             Duration.ofSeconds(5), Duration.ofMillis(500), Duration.ofDays(7), Duration.ofSeconds(7), 100);
-
-    /** Whom a node's leaders read from the disk for at once. */
-    static final int CATCH_UPS = 1;
 
     private static final long STAGED_BYTES_MAX = 64 << 10;
     private static final int SEGMENT_BYTES = 2 << 10;
@@ -61,6 +59,11 @@ final class TightLimits {
                 STEADINESS,
                 normal.openTimeoutNanos(),
                 normal.proposalTimeoutNanos());
+    }
+
+    /** One catch-up at a time. Every other node has budgets of a few batches; the others overflow the queues of their links. */
+    static NodePush push(int nodeId) {
+        return nodeId % 2 == 0 ? new NodePush(1, 40_000, 8_000) : new NodePush(1, 6_000, 1_000);
     }
 
     /** A topic's logs and replicas: small enough that edges occur all the time. */

@@ -165,7 +165,7 @@ public final class World implements FaultTarget {
     /** How often somebody was told to wait. */
     SeedResult.Pressure pressure() {
         return new SeedResult.Pressure(
-                hosts.values().stream().mapToLong(SimHost::pressed).sum(),
+                hosts.values().stream().mapToLong(SimHost::creditWaits).sum(),
                 hosts.values().stream().mapToLong(SimHost::busy).sum());
     }
 

@@ -55,8 +55,8 @@ public record SeedResult(@Nullable Failure failure, Stats stats, long traceHash)
         public static final Traffic NONE = new Traffic(0, Map.of(), Map.of(), Map.of());
     }
 
-    /** @param links that held too much, so that leaders were asked to wait; {@code busy}: what was refused for that reason */
-    public record Pressure(long links, long busy) {
+    /** How often leaders waited for push credit, and how many messages a full queue refused. */
+    public record Pressure(long creditWaits, long busy) {
         public static final Pressure NONE = new Pressure(0, 0);
     }
 

@@ -84,15 +84,16 @@ final class Tally {
         long exempted = all.stream().filter(SeedResult.Stats::exempted).count();
         lines.add(String.format(
                 Locale.ROOT,
-                "divergence truncations per 10 seeds: %.1f; acknowledged batches in all: %d; exempted seeds: %d (%.1f %%)",
+                "divergence truncations per 10 seeds: %.1f; acknowledged batches in all: %d; exempted seeds: %d (%.1f"
+                        + " %%)",
                 10.0 * truncations / all.size(),
                 all.stream().mapToLong(s -> s.traffic().acknowledgedBatches()).sum(),
                 exempted,
                 100.0 * exempted / all.size()));
         lines.add(String.format(
                 Locale.ROOT,
-                "per 10 seeds, links held too much %.0f times, and %.0f messages were refused as BUSY",
-                10.0 * all.stream().mapToLong(s -> s.pressure().links()).sum() / all.size(),
+                "per 10 seeds, leaders waited for push credit %.0f times, and %.0f messages were refused as BUSY",
+                10.0 * all.stream().mapToLong(s -> s.pressure().creditWaits()).sum() / all.size(),
                 10.0 * all.stream().mapToLong(s -> s.pressure().busy()).sum() / all.size()));
         addCounts(lines, "transactions", transactions);
         addCounts(lines, "queues", queues);

@@ -6,7 +6,7 @@ import io.varve.replication.Append;
 import io.varve.replication.InvariantException;
 import io.varve.replication.MemoryLog;
 import io.varve.replication.ReplicaSettings;
-import io.varve.replication.port.CatchUps;
+import io.varve.replication.port.NodePush;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.port.Resignation;
@@ -59,7 +59,7 @@ final class StageNode {
 
     /** One run of the node: everything that is forgotten with it. */
     final class Process implements ReplicaPort {
-        private final CatchUps catchUps = new CatchUps(CatchUps.PLACES);
+        private final NodePush push = new NodePush();
         final Replica replica;
         private final long brokerEpoch;
         private boolean holding; // the disk does nothing more
@@ -199,8 +199,8 @@ final class StageNode {
         }
 
         @Override
-        public CatchUps catchUps() {
-            return catchUps;
+        public NodePush push() {
+            return push;
         }
 
         @Override

@@ -11,7 +11,7 @@ import io.varve.replication.AppendResult;
 import io.varve.replication.InvariantException;
 import io.varve.replication.MemoryLog;
 import io.varve.replication.ReplicaSettings;
-import io.varve.replication.port.CatchUps;
+import io.varve.replication.port.NodePush;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.port.Resignation;
@@ -29,7 +29,7 @@ import java.util.function.Consumer;
 
 /** One process of a scripted node: the real replica, and what it says. */
 final class ScriptNode implements ReplicaPort {
-    private final CatchUps catchUps = new CatchUps(CatchUps.PLACES);
+    private final NodePush push = new NodePush();
     final int id;
     final long brokerEpoch;
     final MemoryLog log;
@@ -143,8 +143,8 @@ final class ScriptNode implements ReplicaPort {
     }
 
     @Override
-    public CatchUps catchUps() {
-        return catchUps;
+    public NodePush push() {
+        return push;
     }
 
     @Override

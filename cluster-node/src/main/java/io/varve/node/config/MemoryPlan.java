@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.config;
+
+import io.netty.util.internal.PlatformDependent;
+
+/**
+ * Divides the JVM's two limits into the default sizes of a node's budgets (ADR 15). The direct memory that it leaves is for unread frames, Raft,
+ * heartbeats and the buffer pool's fragmentation; the heap that it leaves is for code, requests, compaction and the garbage collector.
+ * <i>Immutable.</i>
+ */
+public record MemoryPlan(long heapBytes, long directBytes) {
+    private static final long MIB = 1 << 20;
+
+    /** The plan of this process. */
+    public static final MemoryPlan CURRENT =
+            new MemoryPlan(Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory());
+
+    long produceBytes() {
+        return directBytes / 32 * 5;
+    }
+
+    long readBytes() {
+        return directBytes / 32 * 5;
+    }
+
+    /** Each cached batch also takes heap, which limits the cache of a node that has much more direct memory than heap. */
+    long tailBytes() {
+        return Math.min(directBytes / 16 * 3, heapBytes / 4);
+    }
+
+    /** It counts a batch once for each follower, and most of these batches are in the produce budget or the tail cache anyway. */
+    public long livePushBytes() {
+        return directBytes / 4;
+    }
+
+    public long catchUpPushBytes() {
+        return directBytes / 16;
+    }
+
+    /** What one stream may make a follower hold. It has a maximum because the follower may be a smaller node. */
+    public long streamInFlightBytes() {
+        return Math.min(directBytes / 16, 32 * MIB);
+    }
+
+    /** What a node with two peers holds for replication beyond its other budgets. */
+    public long replicationBytes() {
+        return catchUpPushBytes() + 2 * streamInFlightBytes();
+    }
+
+    long stateBytes() {
+        return Math.max(heapBytes / 4, heapBytes / 8 * 7 - 48 * MIB);
+    }
+}

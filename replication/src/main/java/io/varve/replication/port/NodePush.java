@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.replication.port;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** What all leaders of a node share for pushing to their followers. <i>Thread-safe.</i> */
+public final class NodePush {
+    private final CatchUps catchUps;
+    private final PushBudget live;
+    private final PushBudget catchUp;
+    private final ReplicationCounters counters = new ReplicationCounters();
+    private final Map<Integer, AtomicLong> lastFlushes = new ConcurrentHashMap<>();
+
+    /**
+     * @param liveBytes the budget for ISR members, and for batches from the tail cache
+     * @param catchUpBytes the budget for what other followers need from the disk
+     */
+    public NodePush(int catchUpSlots, long liveBytes, long catchUpBytes) {
+        this.catchUps = new CatchUps(catchUpSlots);
+        this.live = new PushBudget(liveBytes);
+        this.catchUp = new PushBudget(catchUpBytes);
+    }
+
+    /** Creates one with the budgets of a node that has 256 MiB of direct memory. */
+    public NodePush() {
+        this(CatchUps.PLACES, 64L << 20, 16L << 20);
+    }
+
+    public CatchUps catchUps() {
+        return catchUps;
+    }
+
+    public PushBudget live() {
+        return live;
+    }
+
+    public PushBudget catchUp() {
+        return catchUp;
+    }
+
+    public ReplicationCounters counters() {
+        return counters;
+    }
+
+    /** Returns the cell for the time at which a node last acknowledged a flush, of any partition (P23). */
+    public AtomicLong lastFlushNanos(int node, long nowNanos) {
+        return lastFlushes.computeIfAbsent(node, any -> new AtomicLong(nowNanos));
+    }
+}
