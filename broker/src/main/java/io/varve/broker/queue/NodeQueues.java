@@ -13,6 +13,8 @@ import io.varve.broker.security.ClientText;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.loop.BoundedPool;
 import io.varve.loop.Loop;
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.ErrorReasons;
@@ -69,6 +71,8 @@ public final class NodeQueues implements AutoCloseable {
     final DeadLetterWriter deadLetters;
     final ExecutorService scans = BoundedPool.of("queue-scan", scanThreads(), SCANS_QUEUED_MAX);
     final LeaderCores cores;
+    final PendingBudget budget;
+    final StateMemory.Account workers;
     final Set<QueueSession> sessions = ConcurrentHashMap.newKeySet();
     final AtomicInteger unansweredAcks = new AtomicInteger();
     final AtomicLong slicersBytes = new AtomicLong();
@@ -101,7 +105,9 @@ public final class NodeQueues implements AutoCloseable {
         this.observers = observers;
         this.checked = image.get();
         this.deadLetters = new DeadLetterWriter(data, peers, image, watch);
-        this.cores = new LeaderCores(loop, new Host(), new PendingBudget(limits.pendingBytes()), limits.cores());
+        this.budget = new PendingBudget(limits.pendingBytes(), coordinator.pool());
+        this.workers = coordinator.pool().open(StateShare.QUEUES, "workers");
+        this.cores = new LeaderCores(loop, new Host(), budget, limits.cores());
         coordinator.onEndOfTurn(cores::endOfTurn);
     }
 

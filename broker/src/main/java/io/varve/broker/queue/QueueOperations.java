@@ -7,6 +7,7 @@ import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.queue.admin.QueueAdmin;
 import io.varve.broker.queue.admin.QueueChecks;
 import io.varve.broker.security.Caller;
+import io.varve.memory.StateShare;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
@@ -52,8 +53,16 @@ public final class QueueOperations {
                                 + node.limits.sessions(),
                         "stop unused workers, or add nodes");
             }
+            if (!node.budget.admitWorker(QueueSession.HEAP_BYTES)) {
+                throw new BrokerException(
+                        ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
+                        "a further worker is refused, because "
+                                + node.budget.pool().describeFull(StateShare.QUEUES),
+                        "stop unused workers, or give the node more memory with VARVE_MEMORY");
+            }
             QueueSession session = new QueueSession(node, caller, queue, listener);
             node.sessions.add(session);
+            node.workers.add(QueueSession.HEAP_BYTES);
             return session;
         }
     }

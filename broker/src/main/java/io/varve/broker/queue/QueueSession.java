@@ -53,6 +53,9 @@ public final class QueueSession {
         void onDetached(UUID topicId, int partition, Error why);
     }
 
+    /** The heap of a session without attachments, with its objects in a listener. */
+    static final int HEAP_BYTES = 1_500;
+
     /** While the read budget is short, a session that has sent everything may take this much. */
     private static final long SCARCE_BYTES = 64 << 10;
 
@@ -304,6 +307,7 @@ public final class QueueSession {
         if (isClosed.compareAndSet(false, true)) {
             reads.close();
             node.sessions.remove(this);
+            node.workers.add(-HEAP_BYTES);
             node.loop.post(() -> worker.close(departure));
         }
     }

@@ -13,6 +13,7 @@ import io.varve.broker.mqtt.PartitionLogs;
 import io.varve.broker.mqtt.device.Devices;
 import io.varve.loop.BoundedPool;
 import io.varve.loop.LoopThread;
+import io.varve.memory.StateShare;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.node.metrics.MqttGauges;
 import io.varve.node.metrics.NodeMetrics;
@@ -32,6 +33,7 @@ import org.slf4j.LoggerFactory;
 /** Starts the MQTT loop. Every node runs it, with or without an MQTT listener, because any node can lead a shard or a routed partition. */
 final class MqttStep implements NodeStep {
     private static final Logger LOG = LoggerFactory.getLogger(MqttStep.class);
+    private static final long QUEUED_FRAME_BYTES_MIN = 16 << 20;
     private static final long QUEUED_FRAME_BYTES_MAX = 48 << 20;
 
     private final CoreSteps base;
@@ -57,13 +59,14 @@ final class MqttStep implements NodeStep {
     public void start() {
         int self = base.config().identity().id();
         var network = new GrpcMqttNetwork(
-                to -> base.peers().channels().channel(to, PeerChannels.Use.MQTT), QUEUED_FRAME_BYTES_MAX);
+                to -> base.peers().channels().channel(to, PeerChannels.Use.MQTT), this::queuedFrameBytes);
         var logs = new PartitionLogs(
                 replicas, this::maxBatchBytes, disk, DirectMemory.ALLOCATOR, System::nanoTime, parsers);
         MqttNode cores = new MqttNode(
                 self,
                 new SecureRandom().nextLong(),
                 base.config().mqtt().cores(),
+                base.threads().stateMemory(),
                 new MqttNode.Ports(network, logs, metrics.mqtt()),
                 LoopThread.factory(),
                 (doing, cause) -> LOG.error("{} failed", doing, cause));
@@ -75,6 +78,12 @@ final class MqttStep implements NodeStep {
                         partition, DirectMemory.ALLOCATOR, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES));
         metrics.collect(new MqttGauges(cores::status, base.config().mqtt()));
         base.peers().listener().add(new MqttLinkGrpcService(cores::receive, cores.runtime()::execute));
+    }
+
+    /** Frames that wait for a slow node use the heap that stored state leaves free. */
+    private long queuedFrameBytes() {
+        long freeBytes = base.threads().stateMemory().freeBytes(StateShare.MQTT);
+        return Math.max(QUEUED_FRAME_BYTES_MIN, Math.min(QUEUED_FRAME_BYTES_MAX, freeBytes / 2));
     }
 
     private int maxBatchBytes(UUID topicId) {
@@ -93,6 +102,7 @@ final class MqttStep implements NodeStep {
         MqttSettings settings = base.config().mqtt();
         return new Devices(
                 settings.devices(),
+                base.threads().stateMemory(),
                 node().sessions(new MqttSetup(context, settings.statePartitions())),
                 base.access().authentication(),
                 data,

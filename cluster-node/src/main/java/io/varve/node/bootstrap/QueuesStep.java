@@ -60,6 +60,7 @@ final class QueuesStep implements NodeStep {
     public void start() {
         coordinator = new QueueCoordinator(
                 QueueStates.Limits.DEFAULT,
+                base.threads().stateMemory(),
                 LoopThread.factory(),
                 (doing, cause) -> LOG.error("{} failed", doing, cause));
         states = new LocalQueueStates(

@@ -63,8 +63,8 @@ final class MqttKeys {
                     Math.min(64 * 1024 * MIB, scaled(CORES.sessionBytes(), HEAP_BYTES)),
                     MIB,
                     64 * 1024 * MIB,
-                    "The heap for the subscriptions and wills of this node's sessions, about 1 KiB for each. Further ones"
-                            + " are refused. Raise it together with the heap.")
+                    "The heap for the subscriptions and wills of this node's sessions, about 1 KiB for each. Further"
+                            + " ones are refused. Raise it together with the heap.")
             .withDefaultNote(perHeap(CORES.sessionBytes() / MIB + " MiB"));
     private static final SettingKey<Integer> SUBSCRIPTIONS = whole(
             "mqtt.max.subscriptions",
@@ -166,8 +166,8 @@ final class MqttKeys {
                 values.take(RETAINED_MESSAGES),
                 values.take(RETAINED_BYTES),
                 scaled(CORES.pendingOffsets(), HEAP_BYTES),
-                CORES.cacheBytes(),
-                CORES.appendBytes(),
+                scaled(CORES.cacheBytes(), HEAP_BYTES),
+                scaled(CORES.appendBytes(), HEAP_BYTES),
                 values.take(SESSION_BYTES));
         return new MqttSettings(values.take(STATE_PARTITIONS), devices, cores);
     }

@@ -417,13 +417,13 @@ final class SettingKeys {
 
     static final SettingKey<Long> QUEUE_PENDING = bytes(
                     "queue.pending.bytes",
-                    Math.min(64 * MIB, Runtime.getRuntime().maxMemory() / 8),
+                    Math.min(64 * GIB, Runtime.getRuntime().maxMemory() / 8),
                     MIB,
                     64 * GIB,
                     "The heap for the unfinished records of all queues, in the partitions that this node leads. A"
                             + " record that is delayed or waits for its key takes about 150 bytes. When it is used up,"
                             + " queues with many such records stop reading. Raise it together with the heap.")
-            .withDefaultNote("64 MiB, or an eighth of the heap if that is less");
+            .withDefaultNote("an eighth of the heap");
     static final SettingKey<Long> STATE_MEMORY = bytes(
                     "state.memory.bytes",
                     MemoryPlan.CURRENT.stateBytes(),

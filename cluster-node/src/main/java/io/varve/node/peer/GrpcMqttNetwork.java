@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,7 +28,7 @@ public final class GrpcMqttNetwork implements MqttNetwork {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcMqttNetwork.class);
 
     private final IntFunction<? extends Optional<? extends Channel>> channels;
-    private final long queuedBytesMax;
+    private final LongSupplier queuedBytesMax;
     private final Map<Integer, Link> links = new ConcurrentHashMap<>();
     private final AtomicLong queuedBytes = new AtomicLong();
 
@@ -35,7 +36,7 @@ public final class GrpcMqttNetwork implements MqttNetwork {
      * @param channels by node id; empty if the node's address is unknown
      * @param queuedBytesMax for all streams together; beyond it, the stream with the longest queue is cancelled (M11)
      */
-    public GrpcMqttNetwork(IntFunction<? extends Optional<? extends Channel>> channels, long queuedBytesMax) {
+    public GrpcMqttNetwork(IntFunction<? extends Optional<? extends Channel>> channels, LongSupplier queuedBytesMax) {
         this.channels = channels;
         this.queuedBytesMax = queuedBytesMax;
     }
@@ -53,7 +54,7 @@ public final class GrpcMqttNetwork implements MqttNetwork {
             link.start();
         }
         link.send(frame);
-        if (queuedBytes.get() > queuedBytesMax) {
+        if (queuedBytes.get() > queuedBytesMax.getAsLong()) {
             links.values().stream().max(Comparator.comparingLong(Link::bytes)).ifPresent(Link::cancel);
         }
     }
@@ -98,10 +99,11 @@ public final class GrpcMqttNetwork implements MqttNetwork {
 
         synchronized void cancel() {
             LOG.warn(
-                    "node {} has not taken {} bytes of MQTT frames, and the limit for all nodes is {}; the stream to it is reset",
+                    "node {} has not taken {} bytes of MQTT frames, and the limit for all nodes is {}; the stream to"
+                            + " it is reset",
                     nodeId,
                     bytes,
-                    queuedBytesMax);
+                    queuedBytesMax.getAsLong());
             end();
             call.cancel("the receiver is too slow", null);
         }

@@ -45,7 +45,7 @@ class GrpcMqttNetworkTest {
         channel = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
                 .usePlaintext()
                 .build();
-        network = new GrpcMqttNetwork(node -> Optional.of(channel), 4 << 20);
+        network = new GrpcMqttNetwork(node -> Optional.of(channel), () -> 4 << 20);
     }
 
     @AfterEach

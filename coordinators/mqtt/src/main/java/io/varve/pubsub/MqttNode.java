@@ -8,6 +8,7 @@ import io.varve.coordinator.core.Entry;
 import io.varve.coordinator.core.Reply;
 import io.varve.coordinator.core.Step;
 import io.varve.loop.Loop;
+import io.varve.memory.StateMemory;
 import io.varve.proto.internal.v1.LinkMessage;
 import io.varve.proto.internal.v1.LinkRequest;
 import io.varve.proto.internal.v1.LinkResponse;
@@ -19,6 +20,7 @@ import io.varve.pubsub.dispatch.DataLogs;
 import io.varve.pubsub.dispatch.Dispatcher;
 import io.varve.pubsub.link.Cores;
 import io.varve.pubsub.link.MqttLimits;
+import io.varve.pubsub.link.MqttMemory;
 import io.varve.pubsub.link.MqttNetwork;
 import io.varve.pubsub.link.MqttObserver;
 import io.varve.pubsub.link.MqttStatus;
@@ -54,24 +56,30 @@ public final class MqttNode implements AutoCloseable {
     private final Cores cores;
     private final Relay relay;
     private final Dispatcher dispatcher;
+    private final PayloadCache payloads;
     private boolean ticking;
 
     /**
      * @param incarnation a random number that identifies this process
+     * @param pool is charged the heap of the sessions and of the retained messages
      * @param onFailure receives unexpected exceptions, with a description of the failed activity
      */
     public MqttNode(
             int nodeId,
             long incarnation,
             MqttLimits limits,
+            StateMemory pool,
             Ports ports,
             Loop.Factory loops,
             BiConsumer<String, Throwable> onFailure) {
-        Host host = new Host(ports.logs(), new PayloadCache(limits.cacheBytes()));
+        MqttMemory memory = new MqttMemory(pool, limits);
+        payloads = new PayloadCache(memory);
+        Host host = new Host(ports.logs());
         // The shard count is that of the topic, which MqttView has. The runtime does not use this one.
         runtime = new Coordinator<>(
                 new CoordinatorTopic(STATE_TOPIC, 1, "mqtt"),
                 (shard, timers) -> new Shard(shard, host),
+                memory.shards(),
                 (name, endOfTurn, unused) -> loops.open(name, endOfTurn, cause -> {
                     onFailure.accept("an event of the MQTT loop", cause);
                     List.copyOf(shards.values()).forEach(shard -> reload(shard, String.valueOf(cause)));
@@ -86,7 +94,7 @@ public final class MqttNode implements AutoCloseable {
                 ports.network().send(to, frame);
             }
         });
-        cores = new Cores(runtime.loop(), peers, limits, ports.observer());
+        cores = new Cores(runtime.loop(), peers, limits, memory, ports.observer());
         relay = new Relay(cores);
         dispatcher = new Dispatcher(cores, ports.logs());
     }
@@ -194,10 +202,12 @@ public final class MqttNode implements AutoCloseable {
         cores.calls().tick();
         relay.tick();
         dispatcher.tick();
+        payloads.trim();
         shards.values().forEach(Shard::tick);
     }
 
     private void endTurn() {
+        cores.memory().refresh();
         List.copyOf(shards.values()).forEach(Shard::endTurn);
         relay.endTurn();
         cores.peers().flush();
@@ -205,11 +215,9 @@ public final class MqttNode implements AutoCloseable {
 
     private final class Host implements ShardHost {
         private final DataLogs logs;
-        private final PayloadCache payloads;
 
-        Host(DataLogs logs, PayloadCache payloads) {
+        Host(DataLogs logs) {
             this.logs = logs;
-            this.payloads = payloads;
         }
 
         @Override

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.varve.coordinator.ManualLoop;
+import io.varve.memory.StateMemory;
 import io.varve.proto.internal.v1.AppendMessages;
 import io.varve.proto.internal.v1.LinkResponse.Status;
 import io.varve.proto.internal.v1.ReadMessages;
 import io.varve.pubsub.dispatch.Dispatcher;
 import io.varve.pubsub.link.Cores;
 import io.varve.pubsub.link.MqttLimits;
+import io.varve.pubsub.link.MqttMemory;
 import io.varve.pubsub.link.MqttObserver;
 import io.varve.pubsub.link.MqttView;
 import io.varve.pubsub.link.MqttView.Leader;
@@ -40,7 +42,12 @@ class StaleRequestsTest {
             1,
             (to, frame) -> frame.getMessagesList()
                     .forEach(one -> answers.add(one.getResponse().getStatus())));
-    private final Cores cores = new Cores(loop, peers, MqttLimits.DEFAULT, MqttObserver.NONE);
+    private final Cores cores = new Cores(
+            loop,
+            peers,
+            MqttLimits.DEFAULT,
+            new MqttMemory(StateMemory.unbounded(), MqttLimits.DEFAULT),
+            MqttObserver.NONE);
     private final Dispatcher dispatcher = new Dispatcher(cores, cluster.logsOf(0));
 
     StaleRequestsTest() {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.coordinator.ManualLoop;
+import io.varve.memory.StateMemory;
 import io.varve.proto.internal.v1.LinkMessage;
 import io.varve.pubsub.dispatch.DataLogs;
 import io.varve.pubsub.dispatch.Page;
@@ -40,6 +41,7 @@ import java.util.stream.Stream;
 /** The cores of three nodes in virtual time, with three shards and the route {@code #} to a topic of two partitions. */
 final class TestCluster {
     static final int NODES = 3;
+    static final long POOL_BYTES = 1L << 30;
 
     static final UUID TOPIC = new UUID(0, 1);
     static final Routes ROUTES = new Routes(1, List.of(new Route("#", TOPIC, true, true, List.of())));
@@ -52,6 +54,7 @@ final class TestCluster {
     final List<MemoryPartition> data = List.of(new MemoryPartition(this, 0), new MemoryPartition(this, 1));
     final List<TestDevice> devices = new ArrayList<>();
     final MqttNode[] nodes = new MqttNode[NODES];
+    final StateMemory[] pools = new StateMemory[NODES];
 
     /** The probability with which a frame is lost or an append fails. */
     double faultRate;
@@ -103,10 +106,12 @@ final class TestCluster {
                 lostFrames.add(() -> nodes[to].receive(frame));
             }
         };
+        pools[node] = new StateMemory(POOL_BYTES);
         nodes[node] = new MqttNode(
                 node,
                 random.nextLong(),
                 limits,
+                pools[node],
                 new MqttNode.Ports(network, new Logs(node), observer),
                 (name, endOfTurn, handler) -> {
                     exceptionHandlers.put(node, handler);

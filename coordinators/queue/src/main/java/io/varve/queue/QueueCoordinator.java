@@ -3,9 +3,12 @@ package io.varve.queue;
 
 import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.Step;
 import io.varve.loop.Loop;
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.proto.internal.v1.OpenQueueStateRequest;
 import io.varve.proto.internal.v1.OpenQueueStateResponse;
 import io.varve.proto.internal.v1.PagePiece;
@@ -29,12 +32,20 @@ import java.util.function.Function;
 public final class QueueCoordinator implements AutoCloseable {
     private final List<Runnable> endOfTurn = new CopyOnWriteArrayList<>();
     private final Coordinator<QueueStates> runtime;
+    private final StateMemory pool;
 
-    /** @param onFailure receives unexpected exceptions, with a description of the failed activity */
-    public QueueCoordinator(QueueStates.Limits limits, Loop.Factory loops, BiConsumer<String, Throwable> onFailure) {
+    /**
+     * @param pool is charged the heap of the stored state
+     * @param onFailure receives unexpected exceptions, with a description of the failed activity
+     */
+    public QueueCoordinator(
+            QueueStates.Limits limits, StateMemory pool, Loop.Factory loops, BiConsumer<String, Throwable> onFailure) {
+        CoordinatorMemory memory = new CoordinatorMemory(pool, StateShare.QUEUES);
+        this.pool = pool;
         this.runtime = new Coordinator<>(
                 QueueStates.TOPIC,
-                (shard, timers) -> new QueueStates(limits, timers),
+                (shard, timers) -> new QueueStates(limits, memory, timers),
+                memory,
                 loops,
                 () -> endOfTurn.forEach(Runnable::run),
                 isolation -> {},
@@ -44,6 +55,11 @@ public final class QueueCoordinator implements AutoCloseable {
     /** Returns the runtime, which the node tells about leadership, topics and isolation. */
     public Coordinator<?> runtime() {
         return runtime;
+    }
+
+    /** Returns the pool, to which the cores on this loop are charged too. */
+    public StateMemory pool() {
+        return pool;
     }
 
     /** Returns the queue loop. The coordinator closes it. */

@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.mqtt.device.DeviceLimits;
 import io.varve.broker.mqtt.device.DeviceObserver;
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.pubsub.device.FromDevice;
 import java.nio.ByteBuffer;
@@ -61,6 +63,17 @@ class DeviceBoundsTest {
         TestClient client = node.open().send("10 20 'MQTT'").advance(9_999).send("04");
         assertThat(client.ended).isFalse();
         client.advance(1).expectSilentEnd();
+    }
+
+    @Test
+    void shouldChargeSocketsAndRefuseThemOnlyWhenTheOverdraftIsUsedUp() {
+        StateMemory.Account sessions = node.memory.open(StateShare.MQTT, "sessions");
+        sessions.set(node.memory.freeBytes(StateShare.MQTT));
+        node.connect(CONNECT_5);
+        assertThat(node.memory.freeBytes(StateShare.MQTT)).isNegative();
+
+        sessions.add(node.memory.limitBytes() / 16);
+        assertThat(node.open().send(CONNECT_5).expectRefusal(0x97)).contains("memory for mqtt is full");
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.varve.broker.mqtt.device.DeviceLimits;
 import io.varve.broker.mqtt.device.DeviceObserver;
 import io.varve.broker.mqtt.device.DeviceRefusal;
 import io.varve.broker.mqtt.device.Devices;
+import io.varve.memory.StateMemory;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ final class TestDevices implements DeviceObserver, AutoCloseable {
     final TestSessions sessions = new TestSessions();
     final Queue<DeviceObserver.Disconnect> disconnects = new ConcurrentLinkedQueue<>();
     final Queue<DeviceObserver.Drop> drops = new ConcurrentLinkedQueue<>();
+    final StateMemory memory = new StateMemory(1L << 30);
     final TestDataPlane data;
     Devices devices;
     ListenerPolicy policy = OPEN;
@@ -42,7 +44,7 @@ final class TestDevices implements DeviceObserver, AutoCloseable {
     }
 
     void limit(DeviceLimits limits) {
-        devices = new Devices(limits, sessions, data.security.authentication, data.plane, data.image, this);
+        devices = new Devices(limits, memory, sessions, data.security.authentication, data.plane, data.image, this);
     }
 
     TestClient open() {

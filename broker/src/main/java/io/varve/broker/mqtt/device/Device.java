@@ -97,12 +97,7 @@ public final class Device {
                         "the route of the will's topic takes no publishes: see varve mqtt route list");
             }
         }
-        if (!devices.connections.tryAcquire()) {
-            throw new DeviceRefusal(
-                    ReasonCodes.QUOTA_EXCEEDED,
-                    "the node has reached its limit of " + devices.limits().connections()
-                            + " MQTT connections: use another node, or raise mqtt.max.connections");
-        }
+        devices.acquireConnection();
         listener = connection;
         devices.byClientId.put(clientId(), connection);
         session = devices.sessions.open(

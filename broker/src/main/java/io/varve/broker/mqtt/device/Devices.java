@@ -9,6 +9,8 @@ import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.Origin;
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.pubsub.device.ReasonCodes;
@@ -29,6 +31,12 @@ public final class Devices {
     /** Sockets beyond the limit of connections, so that their clients can be told why they are refused. */
     private static final int SPARE_SOCKETS = 1_000;
 
+    /** The heap of an idle socket without TLS, with its objects in the listener and the relay. */
+    private static final int CONNECTION_BYTES = 3_000;
+
+    /** Connections may exceed a full share by this fraction of the pool, so that devices can return to their sessions. */
+    private static final int OVERDRAFT_DIVISOR = 16;
+
     final DeviceSessions sessions;
     final Supplier<MetadataImage> image;
     final MemoryBudget produceBudget;
@@ -36,6 +44,8 @@ public final class Devices {
     final Map<String, Device.Listener> byClientId = new ConcurrentHashMap<>();
     final SystemTopics systemTopics;
     private final DeviceLimits limits;
+    private final StateMemory memory;
+    private final StateMemory.Account socketsAccount;
     private final Authentication authentication;
     private final DeviceObserver observer;
     private final DeviceBuffers input;
@@ -44,12 +54,15 @@ public final class Devices {
 
     public Devices(
             DeviceLimits limits,
+            StateMemory memory,
             DeviceSessions sessions,
             Authentication authentication,
             DataPlane data,
             Supplier<MetadataImage> image,
             DeviceObserver observer) {
         this.limits = limits;
+        this.memory = memory;
+        this.socketsAccount = memory.open(StateShare.MQTT, "connections");
         this.sessions = sessions;
         this.authentication = authentication;
         this.image = image;
@@ -93,11 +106,38 @@ public final class Devices {
     /** Counts a new socket, and returns whether it may stay. {@link #socketClosed} must follow in either case. */
     public boolean socketOpened() {
         observer.opened();
-        return sockets.incrementAndGet() - SPARE_SOCKETS <= limits.connections();
+        socketsAccount.add(CONNECTION_BYTES);
+        return sockets.incrementAndGet() - SPARE_SOCKETS <= limits.connections()
+                && memory.admit(StateShare.MQTT, -overdraftBytes() - (long) SPARE_SOCKETS * CONNECTION_BYTES);
+    }
+
+    /**
+     * Takes one of the node's connections.
+     *
+     * @throws DeviceRefusal if the node has too many, or no memory for another
+     */
+    void acquireConnection() {
+        if (!memory.admit(StateShare.MQTT, -overdraftBytes())) {
+            throw new DeviceRefusal(
+                    ReasonCodes.QUOTA_EXCEEDED,
+                    "the connection is refused, because " + memory.describeFull(StateShare.MQTT)
+                            + "; use another node, or give this one more memory with VARVE_MEMORY");
+        }
+        if (!connections.tryAcquire()) {
+            throw new DeviceRefusal(
+                    ReasonCodes.QUOTA_EXCEEDED,
+                    "the node has reached its limit of " + limits.connections()
+                            + " MQTT connections: use another node, or raise mqtt.max.connections");
+        }
+    }
+
+    private long overdraftBytes() {
+        return memory.limitBytes() / OVERDRAFT_DIVISOR;
     }
 
     public void socketClosed(DeviceObserver.Disconnect reason) {
         sockets.decrementAndGet();
+        socketsAccount.add(-CONNECTION_BYTES);
         observer.closed(reason);
     }
 

@@ -12,6 +12,7 @@ import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.loop.LoopThread;
+import io.varve.memory.StateMemory;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord;
@@ -74,7 +75,10 @@ class QueueStateRouterTest implements PeerCalls {
 
     private static QueueCoordinator coordinator() {
         return new QueueCoordinator(
-                new QueueStates.Limits(10, 10, 1), LoopThread.factory(), (doing, cause) -> cause.printStackTrace());
+                new QueueStates.Limits(10, 10, 1),
+                StateMemory.unbounded(),
+                LoopThread.factory(),
+                (doing, cause) -> cause.printStackTrace());
     }
 
     @BeforeEach

@@ -36,7 +36,7 @@ public final class Dispatcher {
     private final DataLogs logs;
     private final PageCache pages;
     private final Appends appends;
-    private final ShardFilters filters = new ShardFilters();
+    private final ShardFilters filters;
     private final Set<Read> reads = new LinkedHashSet<>();
 
     public Dispatcher(Cores cores, DataLogs logs) {
@@ -44,6 +44,7 @@ public final class Dispatcher {
         this.logs = logs;
         this.pages = new PageCache(cores, logs);
         this.appends = new Appends(cores, logs);
+        this.filters = new ShardFilters(cores);
     }
 
     public void append(int shard, AppendMessages request, Responder responder) {
@@ -81,6 +82,7 @@ public final class Dispatcher {
     }
 
     public void tick() {
+        pages.trim();
         for (Read read : List.copyOf(reads)) {
             long examined = read.offset - read.request.getPosition().getOffset();
             long ageMillis = cores.steadyMillis() - read.startMillis;

@@ -87,7 +87,12 @@ final class PageCache {
         pages.computeIfAbsent(key.partition(), unused -> new TreeMap<>()).put(key.offset(), page);
         Page replaced = byAge.put(key, page);
         bytes += page.bytes - (replaced == null ? 0 : replaced.bytes);
-        for (var oldest = byAge.entrySet().iterator(); bytes > cores.limits().cacheBytes(); ) {
+        trim();
+    }
+
+    /** Evicts the oldest pages until the cache has the size that it may have now. */
+    void trim() {
+        for (var oldest = byAge.entrySet().iterator(); bytes > cores.memory().cacheBytes(); ) {
             Map.Entry<Key, Page> evicted = oldest.next();
             requireNonNull(pages.get(evicted.getKey().partition()))
                     .remove(evicted.getKey().offset());

@@ -14,15 +14,17 @@ public final class Cores {
     private final Loop loop;
     private final Peers peers;
     private final MqttLimits limits;
+    private final MqttMemory memory;
     private final MqttObserver observer;
     private final Calls calls = new Calls(this);
     private MqttView view = MqttView.EMPTY;
     private long lastNumber;
 
-    public Cores(Loop loop, Peers peers, MqttLimits limits, MqttObserver observer) {
+    public Cores(Loop loop, Peers peers, MqttLimits limits, MqttMemory memory, MqttObserver observer) {
         this.loop = loop;
         this.peers = peers;
         this.limits = limits;
+        this.memory = memory;
         this.observer = observer;
     }
 
@@ -40,6 +42,10 @@ public final class Cores {
 
     public MqttLimits limits() {
         return limits;
+    }
+
+    public MqttMemory memory() {
+        return memory;
     }
 
     public MqttObserver observer() {

@@ -38,8 +38,9 @@ final class Backlogs {
         int size = session.pending.size();
         boolean offline = session.attachment == null && session.group == null;
         boolean nodeIsFull = (offline || size >= SessionRecords.STORED_PENDING_MAX)
-                && shard.nodeSum(one -> one.pendingOffsets)
-                        >= shard.cores.limits().pendingOffsets();
+                && (shard.cores.memory().isFull()
+                        || shard.nodeSum(one -> one.pendingOffsets)
+                                >= shard.cores.limits().pendingOffsets());
         return nodeIsFull ? 0 : PENDING_MAX - size;
     }
 

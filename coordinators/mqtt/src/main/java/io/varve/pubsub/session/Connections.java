@@ -8,6 +8,7 @@ import io.varve.proto.coordinator.v1.StoredConnection;
 import io.varve.proto.internal.v1.AttachConnection;
 import io.varve.proto.internal.v1.CloseConnection;
 import io.varve.pubsub.device.ReasonCodes;
+import io.varve.pubsub.link.MqttLimits;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -65,25 +66,12 @@ final class Connections {
         } else if (before != null && !isOpenTo(before, attach.getPrincipal())) {
             refuse(attachment, ReasonCodes.NOT_AUTHORIZED, "the client id belongs to another user's session");
             return;
-        } else if (before == null
-                && shard.nodeSum(one -> one.sessions.size())
-                        > shard.cores.limits().sessions()) {
-            refuse(
-                    attachment,
-                    ReasonCodes.QUOTA_EXCEEDED,
-                    "the coordinator has reached its limit of "
-                            + shard.cores.limits().sessions() + " sessions");
-            return;
-        } else if (attach.hasWill()
-                && HeapSizes.of(attach.getWill()) > (before == null ? 0 : RETURNING_WILL_BYTES)
-                && shard.isFull()) {
-            refuse(
-                    attachment,
-                    ReasonCodes.QUOTA_EXCEEDED,
-                    "the coordinator's subscriptions and wills have reached mqtt.max.session.bytes, which is "
-                            + shard.cores.limits().sessionBytes());
-            return;
         } else {
+            String limit = exceededLimit(attach, before == null);
+            if (limit != null) {
+                refuse(attachment, ReasonCodes.QUOTA_EXCEEDED, limit);
+                return;
+            }
             connect(session, id, attach);
         }
         detached.remove(session);
@@ -103,6 +91,31 @@ final class Connections {
                                 shard.deliveries.resume(attachment);
                             }
                         }));
+    }
+
+    /** M11: returns why the node has no room for a new session or for its will, or null if it has. A new session is already counted. */
+    private @Nullable String exceededLimit(AttachConnection attach, boolean isNew) {
+        MqttLimits limits = shard.cores.limits();
+        int willBytes = attach.hasWill() ? HeapSizes.of(attach.getWill()) : 0;
+        if (!isNew && willBytes <= RETURNING_WILL_BYTES) {
+            return null;
+        }
+        if (isNew && shard.nodeSum(one -> one.sessions.size()) > limits.sessions()) {
+            return "the coordinator has reached its limit of " + limits.sessions() + " sessions";
+        }
+        if (attach.hasWill() && shard.isFull()) {
+            return "the coordinator's subscriptions and wills have reached mqtt.max.session.bytes, which is "
+                    + limits.sessionBytes();
+        }
+        if (shard.admit(HeapSizes.ATTACHMENT_BYTES + willBytes)) {
+            return null;
+        }
+        String subject = isNew ? "the session cannot be created" : "the will cannot be stored";
+        return shard.cores
+                .memory()
+                .shards()
+                .refusal(subject, "delete unused sessions")
+                .getMessage();
     }
 
     /** An anonymous session is open to everyone, so that devices keep their sessions when security is turned on. */

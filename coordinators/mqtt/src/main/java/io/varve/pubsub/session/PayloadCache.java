@@ -2,6 +2,7 @@
 package io.varve.pubsub.session;
 
 import io.varve.proto.v1.MqttMessage;
+import io.varve.pubsub.link.MqttMemory;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -12,11 +13,11 @@ public final class PayloadCache {
     private static final int ENTRY_BYTES = 100;
 
     private final Map<Ref, MqttMessage> messages = new LinkedHashMap<>();
-    private final long maxBytes;
+    private final MqttMemory memory;
     private long bytes;
 
-    public PayloadCache(long maxBytes) {
-        this.maxBytes = Math.max(maxBytes, 4 << 20); // The answer to one fetch must fit.
+    public PayloadCache(MqttMemory memory) {
+        this.memory = memory;
     }
 
     @Nullable
@@ -28,6 +29,12 @@ public final class PayloadCache {
         MqttMessage replaced = messages.remove(ref);
         messages.put(ref, message);
         bytes += sizeOf(message) - (replaced == null ? 0 : sizeOf(replaced));
+        trim();
+    }
+
+    /** Evicts the oldest messages until the cache has the size that it may have now. */
+    public void trim() {
+        long maxBytes = Math.max(memory.cacheBytes(), MqttMemory.CACHE_BYTES_MIN);
         for (Iterator<MqttMessage> oldest = messages.values().iterator();
                 bytes > maxBytes && messages.size() > 1;
                 oldest.remove()) {

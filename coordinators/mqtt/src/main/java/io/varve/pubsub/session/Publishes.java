@@ -24,6 +24,9 @@ final class Publishes {
     /** The most QoS 2 messages that a client may leave unreleased. */
     private static final int INTENTS_MAX = 1024;
 
+    /** The same while the node's memory is full. It is the default Receive Maximum, so that an ordinary client is not refused. */
+    private static final int INTENTS_IF_FULL = 64;
+
     record Target(Lane lane, String key) {}
 
     private final Shard shard;
@@ -68,7 +71,7 @@ final class Publishes {
         } else if (known == null
                 && ((message.getQos() == 2 && !hasRoomForIntent(session))
                         || shard.nodeSum(one -> one.appendBytes)
-                                >= shard.cores.limits().appendBytes())) {
+                                >= shard.cores.memory().appendBytes())) {
             if (message.getQos() == 0) {
                 shard.cores.observer().dropped(MqttObserver.Drop.UNAVAILABLE, 1); // M11
             }
@@ -99,6 +102,8 @@ final class Publishes {
     private boolean hasRoomForIntent(Session session) {
         return session.intents.isEmpty()
                 || (session.intents.size() < INTENTS_MAX
+                        && (session.intents.size() < INTENTS_IF_FULL
+                                || !shard.cores.memory().isFull())
                         && shard.nodeSum(one -> one.intents) * HeapSizes.INTENT_BYTES
                                 < shard.cores.limits().sessionBytes() / 2);
     }

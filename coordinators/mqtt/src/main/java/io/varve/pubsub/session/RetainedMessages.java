@@ -91,6 +91,7 @@ final class RetainedMessages {
         if (!message.getRetain() || shard.cores.view().shardOf(message.getTopic()) != shard.number) {
             return;
         }
+        boolean isNew = !messages.containsKey(message.getTopic());
         load(message.getTopic(), null); // Even past a limit, the old value must not stay.
         changed.add(message.getTopic());
         if (message.getPayload().isEmpty()) {
@@ -98,7 +99,8 @@ final class RetainedMessages {
         }
         MqttLimits limits = shard.cores.limits();
         if (shard.nodeSum(one -> one.retained.count()) >= limits.retainedMessages()
-                || shard.nodeSum(one -> one.retained.bytes) + HeapSizes.ofRetained(logged) > limits.retainedBytes()) {
+                || shard.nodeSum(one -> one.retained.bytes) + HeapSizes.ofRetained(logged) > limits.retainedBytes()
+                || (isNew && !shard.admit(HeapSizes.RETAINED_BYTES + HeapSizes.ofRetained(logged)))) {
             shard.cores.observer().dropped(MqttObserver.Drop.RETAINED_LIMIT, 1);
         } else {
             load(message.getTopic(), logged);

@@ -82,6 +82,9 @@ final class Session {
     /** The value of {@link #heapBytes} that the shard's sum contains. */
     int countedBytes;
 
+    /** The same for {@link HeapSizes#ofDeliveries}. */
+    int countedDeliveryBytes;
+
     int scanTurn;
     int lastPacketId;
     long deadlineMillis = Long.MAX_VALUE; // of the will or the expiry, on the wall clock

@@ -66,6 +66,7 @@ public final class Shard implements StateMachine {
     long pendingOffsets;
     long intents;
     private long sessionBytes;
+    private long deliveryBytes;
     private boolean active;
 
     public Shard(int number, ShardHost host) {
@@ -105,6 +106,7 @@ public final class Shard implements StateMachine {
             SessionRecords.restoreDelivery(session, partitions);
             intents += session.intents.size();
             pendingOffsets += session.pending.size();
+            recountDeliveries(session);
             subscriptions.loaded(session);
             connections.loaded(session, stored);
             if (session.group != null) {
@@ -251,6 +253,35 @@ public final class Shard implements StateMachine {
         int bytes = session.heapBytes();
         sessionBytes += bytes - session.countedBytes;
         session.countedBytes = bytes;
+    }
+
+    /** Updates the shard's sum when a session is loaded or stored. */
+    void recountDeliveries(Session session) {
+        int bytes = session.connection == null ? 0 : HeapSizes.ofDeliveries(session);
+        deliveryBytes += bytes - session.countedDeliveryBytes;
+        session.countedDeliveryBytes = bytes;
+    }
+
+    @Override
+    public long heapBytes() {
+        long attachments = 0;
+        for (ShardChannel channel : channels.values()) {
+            attachments += channel.attachments.size();
+        }
+        return (long) HeapSizes.SESSION_BYTES * sessions.size()
+                + HeapSizes.ATTACHMENT_BYTES * attachments
+                + sessionBytes
+                + deliveryBytes
+                + wills.heapBytes
+                + HeapSizes.PENDING_BYTES * pendingOffsets
+                + HeapSizes.INTENT_BYTES * intents
+                + retained.bytes
+                + (long) HeapSizes.RETAINED_BYTES * retained.count();
+    }
+
+    /** M11: returns whether the node's memory has room for new state of a client, and counts a refusal if it has not. */
+    boolean admit(long bytes) {
+        return cores.memory().shards().admit(bytes);
     }
 
     /** M11: returns whether the node's subscriptions and wills have used up their heap. */

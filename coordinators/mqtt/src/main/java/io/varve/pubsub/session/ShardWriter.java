@@ -94,6 +94,7 @@ final class ShardWriter {
             Set<Integer> freed = Set.copyOf(session.cooling);
             then.add(() -> session.cooling.removeAll(freed));
         }
+        shard.recountDeliveries(session);
         if (session.connection == null) {
             shard.sessions.remove(session.clientId, session);
         }

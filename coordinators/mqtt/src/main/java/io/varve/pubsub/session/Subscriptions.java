@@ -53,17 +53,21 @@ final class Subscriptions {
         requests.add(request);
         session.subscribing = request;
         Set<UUID> sources = new HashSet<>();
+        long addedBytes = 0; // The shard counts them after the loop.
         for (MqttSubscription options : wanted) {
             Session.Subscription before = session.subscriptions.get(options.getFilter());
             Session.Subscription next =
                     new Session.Subscription(options, before == null ? request.ends : before.starts());
+            int bytes = HeapSizes.ofFilter(options.getFilter());
             if (shard.cores.view().routes().isInwardOnly(next.filter())) {
                 request.reasons.add(ReasonCodes.UNSPECIFIED_ERROR);
             } else if (before == null
                     && (session.subscriptions.size() >= shard.cores.limits().subscriptionsPerSession()
-                            || shard.isFull())) {
+                            || shard.isFull()
+                            || !shard.admit(addedBytes + bytes))) {
                 request.reasons.add(ReasonCodes.QUOTA_EXCEEDED);
             } else {
+                addedBytes += before == null ? bytes : 0;
                 request.add(next, before == null, sources);
             }
         }

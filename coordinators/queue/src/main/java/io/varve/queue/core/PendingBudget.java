@@ -1,27 +1,75 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.queue.core;
 
-/** Bounds the unfinished runs of all cores on a node (Q9). <i>Confined to the queue loop.</i> */
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
+
+/**
+ * Bounds the unfinished runs of all cores on a node, by their own limit and by what is free in the node's pool (Q9). <i>Confined to the queue
+ * loop</i>, except for {@link #pool} and {@link #admitWorker}.
+ */
 public final class PendingBudget {
     /** The heap that one run occupies, with its entries in two trees. */
     public static final int RUN_BYTES = 152;
 
-    /** A core may always have this many runs, so that one queue's backlog cannot stop the others. */
+    /** At a bound, a core may still have this many runs, so that one queue's backlog cannot stop the others. */
     static final int GUARANTEED_RUNS = 1_000;
 
-    private final long maxRuns;
-    private long runs;
+    /** The same when the overdraft is used up, because thousands of cores with the full guarantee would not fit into the heap. */
+    static final int OVERDRAWN_RUNS = 32;
 
-    public PendingBudget(long maxBytes) {
+    /** Workers and guaranteed runs may exceed a full share by this fraction of the pool, so that existing queues keep working. */
+    private static final int OVERDRAFT_DIVISOR = 16;
+
+    private final long maxRuns;
+    private final StateMemory pool;
+    private final long overdraftBytes;
+    private long runs;
+    private long runsThatFit;
+    private boolean isRefusalCounted;
+
+    public PendingBudget(long maxBytes, StateMemory pool) {
         this.maxRuns = maxBytes / RUN_BYTES;
+        this.pool = pool;
+        this.overdraftBytes = pool.limitBytes() / OVERDRAFT_DIVISOR;
+        refresh();
     }
 
     public long usedBytes() {
         return runs * RUN_BYTES;
     }
 
-    boolean isFull() {
-        return runs >= maxRuns;
+    public StateMemory pool() {
+        return pool;
+    }
+
+    /** Reads how much room the pool has. The caller must have charged all runs to it. */
+    public void refresh() {
+        runsThatFit = runs + pool.freeBytes(StateShare.QUEUES) / RUN_BYTES;
+        isRefusalCounted &= runs >= runsThatFit;
+    }
+
+    /** Returns whether the pool has room for a worker or for what it opens, and counts a refusal if it has not. */
+    public boolean admitWorker(long bytes) {
+        return pool.admit(StateShare.QUEUES, bytes - overdraftBytes);
+    }
+
+    /** Returns whether a core with this many runs must stop reading. */
+    boolean stops(int coreRuns) {
+        boolean isOverdrawn = runs - runsThatFit >= overdraftBytes / RUN_BYTES;
+        if (coreRuns < (isOverdrawn ? OVERDRAWN_RUNS : GUARANTEED_RUNS)) {
+            return false;
+        }
+        if (runs >= runsThatFit && !isRefusalCounted) {
+            isRefusalCounted = true;
+            pool.countRefusal(StateShare.QUEUES);
+        }
+        return runs >= Math.min(maxRuns, runsThatFit);
+    }
+
+    /** Names the bound at which cores stop, for an error message. */
+    String describeBound() {
+        return runs >= maxRuns ? "its node's queue.pending.bytes is used up" : pool.describeFull(StateShare.QUEUES);
     }
 
     void add(int change) {

@@ -230,6 +230,11 @@ public final class QueueCore {
         return dispatcher.workerCount() > 0;
     }
 
+    /** Estimates the heap of the unfinished runs. */
+    public long heapBytes() {
+        return table.heapBytes();
+    }
+
     public boolean isClosed() {
         return phase == Phase.CLOSED;
     }

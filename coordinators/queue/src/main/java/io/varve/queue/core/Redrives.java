@@ -77,7 +77,7 @@ final class Redrives {
             return null;
         }
         String limit = head.bound() == QueueStatus.Cause.NODE_LIMIT
-                ? "its node's queue.pending.bytes is used up"
+                ? table.describeNodeBound()
                 : "queue.max.pending is " + context.settings.maxPending();
         return ErrorReasons.error( // Q9
                 ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,

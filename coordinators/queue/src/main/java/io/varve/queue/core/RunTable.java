@@ -18,6 +18,8 @@ final class RunTable {
     /** A dead run also holds its reason, which can be twice as large as the run. */
     private static final int DEAD_WEIGHT = 3;
 
+    private static final int KEY_BYTES = 64;
+
     // Other classes only read these sets.
     final NavigableSet<Run> all = new TreeSet<>(BY_OFFSET);
     final NavigableSet<Run> ready = new TreeSet<>(BY_OFFSET);
@@ -55,7 +57,16 @@ final class RunTable {
     }
 
     boolean isNodeFull() {
-        return budget.isFull() && all.size() >= PendingBudget.GUARANTEED_RUNS;
+        return budget.stops(all.size());
+    }
+
+    String describeNodeBound() {
+        return budget.describeBound();
+    }
+
+    long heapBytes() {
+        return PendingBudget.RUN_BYTES * (all.size() + (DEAD_WEIGHT - 1L) * dead.size())
+                + (long) KEY_BYTES * lastOfKey.size();
     }
 
     /** Returns the first run of a set in offset order that ends at or after an offset. */

@@ -4,6 +4,7 @@ package io.varve.queue.leader;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.Reply;
 import io.varve.loop.Loop;
+import io.varve.memory.StateShare;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -33,6 +34,11 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the queue loop</i>, except for the constructor and {@link #session}.
  */
 public final class LeaderCores {
+    /** The heap of a core without runs, with its port and its reader. */
+    static final int CORE_BYTES = 4_000;
+
+    static final int ATTACHMENT_BYTES = 300;
+
     private static final long NEVER = Long.MAX_VALUE;
 
     /** The most open cores, and the most attachments of all workers together, on one node. */
@@ -87,6 +93,7 @@ public final class LeaderCores {
                     endTurn(takeFirst(touched));
                 }
             }
+            budget.refresh();
         } finally { // An exception must not stop the timers.
             scheduleWakeUp(now);
         }
@@ -105,6 +112,7 @@ public final class LeaderCores {
             open.endOfTurn();
             core.wakeMillis = open.nextWakeMillis();
         });
+        core.charge();
         if (!core.isClosed() && core.wakeMillis != NEVER) {
             sleeping.add(core);
         }
@@ -251,6 +259,7 @@ public final class LeaderCores {
         if (core == null) {
             Leadership leadership = leadership(partition);
             requireRoom(leadership.name(), "open partitions of queues", cores.size(), limits.cores());
+            requireMemory(leadership.name(), CORE_BYTES);
             core = new OpenCore(this, nextNumber(), partition, leadership);
             core.start();
             cores.put(partition, core);
@@ -262,6 +271,7 @@ public final class LeaderCores {
     /** @throws CoordinatorException if the core cannot be opened here, or the node has too many attachments */
     Attachment attach(WorkerSession session, QueuePartition partition) {
         requireRoom("queue " + partition.queue(), "attachments of workers", attachments, limits.attachments());
+        requireMemory("queue " + partition.queue(), ATTACHMENT_BYTES);
         Attachment attachment = new Attachment(session, open(partition));
         attachments++;
         return attachment;
@@ -269,6 +279,17 @@ public final class LeaderCores {
 
     void detached() {
         attachments--;
+    }
+
+    private void requireMemory(String subject, int bytes) {
+        if (!budget.admitWorker(bytes)) {
+            throw new CoordinatorException(ErrorReasons.error(
+                    ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
+                    subject + ": " + budget.pool().describeFull(StateShare.QUEUES),
+                    "stop unused workers, or give the node more memory with VARVE_MEMORY",
+                    Outcome.OUTCOME_NOT_APPLIED,
+                    Map.of()));
+        }
     }
 
     private static void requireRoom(String subject, String what, int count, int limit) {

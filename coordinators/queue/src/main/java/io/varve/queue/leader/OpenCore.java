@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.queue.leader;
 
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.proto.v1.Error;
 import io.varve.queue.core.Ack;
 import io.varve.queue.core.AckRequest;
@@ -24,6 +26,7 @@ public final class OpenCore {
 
     private final LeaderCores table;
     private final QueuePartition partition;
+    private final StateMemory.Account account;
     private final Set<AckReply> unanswered = new LinkedHashSet<>();
     private Leadership leadership;
     private @Nullable WatchedPort port;
@@ -35,11 +38,22 @@ public final class OpenCore {
         this.number = number;
         this.partition = partition;
         this.leadership = leadership;
+        this.account = table.budget.pool().open(StateShare.QUEUES, "queue " + partition.queue());
     }
 
     void start() {
         port = new WatchedPort(table.host.port(this));
         core = new QueueCore(leadership.name(), leadership.settings(), table.budget, port, table.host.observer(this));
+        charge();
+    }
+
+    /** Brings the core's charge to the node's pool up to date. */
+    void charge() {
+        long bytes =
+                LeaderCores.CORE_BYTES + (long) LeaderCores.ATTACHMENT_BYTES * attachments.size() + core().heapBytes();
+        if (!isClosed && bytes != account.heldBytes()) {
+            account.set(bytes);
+        }
     }
 
     public QueuePartition partition() {
@@ -103,6 +117,7 @@ public final class OpenCore {
     /** Closes the core and its port, and answers what a broken core has left unanswered. */
     void close(@Nullable Error why) {
         isClosed = true;
+        account.close();
         if (why != null && !core().isClosed()) {
             apply(open -> open.close(why));
         }

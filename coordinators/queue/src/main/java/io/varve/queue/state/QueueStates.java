@@ -4,6 +4,7 @@ package io.varve.queue.state;
 import com.google.protobuf.ByteString;
 import io.varve.coordinator.CoordinatorTopic;
 import io.varve.coordinator.core.CoordinatorException;
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.Entry;
 import io.varve.coordinator.core.StateMachine;
@@ -63,14 +64,16 @@ public final class QueueStates implements StateMachine {
     }
 
     private final Limits limits;
+    private final CoordinatorMemory memory;
     private final Timers timers;
     private final StateTable table = new StateTable();
     private TopicsView topics = TopicsView.EMPTY;
     private long nextOffset;
     private boolean awaitsTopics; // whether a head's topic is newer than this node's metadata
 
-    public QueueStates(Limits limits, Timers timers) {
+    public QueueStates(Limits limits, CoordinatorMemory memory, Timers timers) {
         this.limits = limits;
+        this.memory = memory;
         this.timers = timers;
     }
 
@@ -271,6 +274,12 @@ public final class QueueStates implements StateMachine {
         if (addedHeads > 0 && table.heads().size() + addedHeads > limits.partitions()) {
             throw noRoom(queue, table.heads().size() + addedHeads, "partitions", limits.partitions());
         }
+        if (addedHeads > 0) {
+            memory.require(
+                    addedHeads * StateTable.headBytes(queue),
+                    "queue " + queue + " cannot store the state of further partitions",
+                    "delete unused queues");
+        }
     }
 
     private static CoordinatorException noRoom(String queue, int wanted, String things, int limit) {
@@ -361,6 +370,11 @@ public final class QueueStates implements StateMachine {
         if (awaitsTopics || !change.deleted().isEmpty()) {
             scheduleSweep();
         }
+    }
+
+    @Override
+    public long heapBytes() {
+        return table.heapBytes();
     }
 
     @Override

@@ -26,6 +26,9 @@ final class StateTable {
     private static final UUID FIRST_ID = new UUID(Long.MIN_VALUE, Long.MIN_VALUE);
     private static final UUID LAST_ID = new UUID(Long.MAX_VALUE, Long.MAX_VALUE);
 
+    private static final int HEAD_BYTES = 320;
+    private static final int PAGE_BYTES = 140;
+
     /** @param offset where the page's record is in the log */
     private record StoredPage(long offset, ByteString bytes) {}
 
@@ -36,8 +39,18 @@ final class StateTable {
     private final Map<QueuePartition, NavigableMap<Long, StoredPage>> pages = new TreeMap<>(ORDER);
     private final Deque<Undo> uncommitted = new ArrayDeque<>();
     private int queueCount;
+    private long heapBytes;
+
+    /** Estimates the heap of one partition's head. */
+    static long headBytes(String queue) {
+        return HEAD_BYTES + queue.length();
+    }
 
     // ---- the newest state, which may not be committed yet
+
+    long heapBytes() {
+        return heapBytes;
+    }
 
     int queueCount() {
         return queueCount;
@@ -149,6 +162,7 @@ final class StateTable {
         QueuePartition partition = record.partition();
         StoredHead stored = record.stored();
         StoredHead before = stored == null ? heads.remove(partition) : heads.put(partition, stored);
+        heapBytes += ((stored == null ? 0 : 1) - (before == null ? 0 : 1)) * headBytes(partition.queue());
         if (before == null && stored != null) {
             var ofQueue = heads(partition.queue());
             queueCount += ofQueue.firstKey().equals(ofQueue.lastKey()) ? 1 : 0;
@@ -165,6 +179,8 @@ final class StateTable {
         StoredPage before = bytes == null
                 ? ofPartition.remove(record.number())
                 : ofPartition.put(record.number(), new StoredPage(offset, bytes));
+        heapBytes += (bytes == null ? 0 : PAGE_BYTES + bytes.size())
+                - (before == null ? 0 : PAGE_BYTES + before.bytes().size());
         if (ofPartition.isEmpty()) {
             pages.remove(partition);
         }

@@ -3,6 +3,7 @@ package io.varve.queue.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.memory.StateMemory;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.coordinator.v1.DeadLetterBatch;
 import io.varve.proto.coordinator.v1.QueueHead;
@@ -33,7 +34,7 @@ final class CoreHarness implements QueuePort {
     final List<DeadRecord> deadLetters = new ArrayList<>();
     final List<Error> closings = new ArrayList<>();
     QueueHead head = QueueHead.getDefaultInstance();
-    PendingBudget budget = new PendingBudget(1 << 30);
+    PendingBudget budget = new PendingBudget(1 << 30, StateMemory.unbounded());
     QueueSettings settings;
     QueueCore core;
     long logStartOffset;

@@ -3,6 +3,8 @@ package io.varve.queue.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -67,13 +69,49 @@ class DelayAndOrderTest extends CoreFixture {
     void shouldStopReadingAtTheNodesBudget() {
         mode = DELAYS;
         start();
-        queue.budget = new PendingBudget(1_500L * PendingBudget.RUN_BYTES);
+        queue.budget = new PendingBudget(1_500L * PendingBudget.RUN_BYTES, StateMemory.unbounded());
         queue.appendDelayed(LongStream.range(1_000, 3_000).toArray());
 
         failOver().take(1);
 
         assertThat(queue.core.status().endOffset()).isEqualTo(1_500);
         assertThat(queue.core.status().stall().cause()).isEqualTo(QueueStatus.Cause.NODE_LIMIT);
+    }
+
+    @Test
+    void shouldStopReadingWhileOtherStateFillsTheNodesMemory() {
+        mode = DELAYS;
+        start();
+        StateMemory pool = new StateMemory(32 * 1_500L * PendingBudget.RUN_BYTES);
+        StateMemory.Account groups = pool.open(StateShare.GROUPS, "groups");
+        groups.set(pool.limitBytes());
+        queue.budget = new PendingBudget(1 << 30, pool);
+        queue.appendDelayed(LongStream.range(1_000, 3_000).toArray());
+
+        var worker = failOver();
+        worker.take(1);
+        assertThat(queue.core.status().endOffset()).isEqualTo(1_500);
+        assertThat(queue.core.status().stall().cause()).isEqualTo(QueueStatus.Cause.NODE_LIMIT);
+        assertThat(pool.usage(StateShare.QUEUES).refusals()).isEqualTo(1);
+
+        groups.close();
+        queue.budget.refresh();
+        worker.take(1);
+        assertThat(queue.core.status().endOffset()).isEqualTo(2_000);
+    }
+
+    @Test
+    void shouldKeepAFewRunsForEachCoreWhenTheOverdraftIsUsedUp() {
+        mode = DELAYS;
+        start();
+        StateMemory pool = new StateMemory(1 << 20);
+        pool.open(StateShare.QUEUES, "other queues").set(2 << 20);
+        queue.budget = new PendingBudget(1 << 30, pool);
+        queue.appendDelayed(LongStream.range(1_000, 3_000).toArray());
+
+        failOver().take(1);
+
+        assertThat(queue.core.status().endOffset()).isEqualTo(PendingBudget.OVERDRAWN_RUNS);
     }
 
     @Test

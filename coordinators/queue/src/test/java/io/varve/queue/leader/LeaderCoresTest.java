@@ -10,8 +10,11 @@ import static io.varve.queue.core.Ack.Action.RELEASE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.coordinator.core.Reply;
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
+import io.varve.queue.core.PendingBudget;
 import io.varve.queue.core.QueueCore.Departure;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +32,7 @@ class LeaderCoresTest {
     void checkThatAllIsReleased() {
         leader.run(() -> leader.cores.closeAll(NOT_LEADER));
         assertThat(leader.references).isZero();
+        assertThat(leader.pool.usedBytes()).isZero();
         assertThat(log.open).isEmpty();
         assertThat(leader.failures).isEmpty();
     }
@@ -153,6 +157,24 @@ class LeaderCoresTest {
         leader.run(() -> first.session.close(Departure.RETURNED));
 
         assertThat(new TestClient(leader, 0, 1).detached).isEmpty();
+    }
+
+    @Test
+    void shouldChargeCoresAndRefuseWorkersOnlyWhenTheOverdraftIsUsedUp() {
+        StateMemory.Account others = leader.pool.open(StateShare.QUEUES, "other queues");
+        others.set(leader.pool.freeBytes(StateShare.QUEUES));
+        leader.append(0, 1);
+        TestClient first = new TestClient(leader, 0).credit(1);
+        assertThat(first.grants).hasSize(1);
+        assertThat(leader.pool.freeBytes(StateShare.QUEUES))
+                .isEqualTo(-LeaderCores.CORE_BYTES - LeaderCores.ATTACHMENT_BYTES - PendingBudget.RUN_BYTES);
+
+        others.set(2 * leader.pool.limitBytes());
+        assertThat(new TestClient(leader, 1).detached).containsExactly("1 THROTTLING_QUOTA_EXCEEDED");
+        assertThat(first.detached).isEmpty();
+
+        others.close();
+        assertThat(new TestClient(leader, 1).detached).isEmpty();
     }
 
     @Test

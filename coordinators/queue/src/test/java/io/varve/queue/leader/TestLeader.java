@@ -3,6 +3,7 @@ package io.varve.queue.leader;
 
 import io.varve.coordinator.ManualLoop;
 import io.varve.coordinator.core.CoordinatorException;
+import io.varve.memory.StateMemory;
 import io.varve.proto.coordinator.v1.DeadLetterBatch;
 import io.varve.proto.coordinator.v1.QueueHead;
 import io.varve.proto.coordinator.v1.QueuePage;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A node in virtual time, with real cores. Each batch of its logs has one record of {@link #BATCH_BYTES}. */
 final class TestLeader implements LeaderHost {
+
     static final int BATCH_BYTES = 100;
 
     /** One partition, with its stored state. */
@@ -59,6 +61,7 @@ final class TestLeader implements LeaderHost {
         }
     }
 
+    final StateMemory pool = new StateMemory(1 << 30);
     final ManualLoop loop = new ManualLoop();
     final LeaderCores cores;
     final List<String> failures = new ArrayList<>();
@@ -69,7 +72,7 @@ final class TestLeader implements LeaderHost {
     private final Map<Integer, Log> logs = new HashMap<>();
 
     TestLeader(LeaderCores.Limits limits) {
-        cores = new LeaderCores(loop, this, new PendingBudget(1 << 20), limits);
+        cores = new LeaderCores(loop, this, new PendingBudget(1 << 20, pool), limits);
         loop.open("queue-loop", cores::endOfTurn);
     }
 

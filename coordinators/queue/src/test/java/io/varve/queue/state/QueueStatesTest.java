@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.varve.coordinator.core.Done;
+import io.varve.memory.StateShare;
 import io.varve.proto.Uuids;
 import io.varve.proto.coordinator.v1.QueueHead;
 import io.varve.proto.coordinator.v1.QueuePage;
@@ -133,6 +134,29 @@ class QueueStatesTest {
 
         assertThat(states.refusal(write(FIRST, head, 1, 1, Map.of(0L, large))).getReason())
                 .isEqualTo(ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE);
+    }
+
+    @Test
+    void shouldRefuseOnlyNewStateWhileTheNodesMemoryIsFull() {
+        QueueHead head = open(FIRST).getHead();
+        long headBytes = states.pool.usedBytes(StateShare.QUEUES);
+        states.pool.open(StateShare.QUEUES, "other queues").set(states.pool.limitBytes());
+
+        states.get(write(FIRST, head, 1, 9000, Map.of(2L, page(1))));
+        assertThat(open(FIRST).getPages().getPagesList()).hasSize(1);
+        QueueStarts starts = QueueStarts.newBuilder()
+                .setQueue(TestStates.QUEUE)
+                .addPartitions(QueueStart.newBuilder()
+                        .setTopicId(Uuids.toBytes(TestStates.BILLS))
+                        .setPartitionCount(2))
+                .build();
+        assertThat(states.refusal(states.coordinator.start(starts)).getMessage())
+                .contains("memory for queues is full", "VARVE_MEMORY");
+
+        long withPage = states.pool.usedBytes(StateShare.QUEUES) - states.pool.limitBytes();
+        assertThat(withPage).isGreaterThan(headBytes);
+        states.failOver();
+        assertThat(states.pool.usedBytes(StateShare.QUEUES)).isEqualTo(withPage);
     }
 
     @Test

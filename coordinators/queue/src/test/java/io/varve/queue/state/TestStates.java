@@ -7,6 +7,7 @@ import io.varve.coordinator.CoordinatorLog;
 import io.varve.coordinator.ManualLoop;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.TopicsView;
+import io.varve.memory.StateMemory;
 import io.varve.proto.v1.Error;
 import io.varve.queue.QueueCoordinator;
 import io.varve.record.BatchHeader;
@@ -36,6 +37,7 @@ final class TestStates implements CoordinatorLog {
     final Deque<Pending> pending = new ArrayDeque<>();
     final List<ByteBuffer> batches = new ArrayList<>();
     QueueCoordinator coordinator;
+    StateMemory pool;
     boolean commits = true;
     private final QueueStates.Limits limits;
     private long endOffset;
@@ -49,7 +51,8 @@ final class TestStates implements CoordinatorLog {
     /** Loads the shard on another node, which has these topics. Appends in flight are lost. */
     void failOver(long metadataIndex, UUID... topics) {
         pending.clear();
-        coordinator = new QueueCoordinator(limits, loop, (doing, cause) -> {
+        pool = new StateMemory(1 << 20);
+        coordinator = new QueueCoordinator(limits, pool, loop, (doing, cause) -> {
             throw new AssertionError(doing, cause);
         });
         topics(metadataIndex, topics);

@@ -137,7 +137,7 @@ final class MqttInbox {
                             "the subscription " + filter + " of " + clientId + " never received " + lacking));
                 }
             });
-            if (one.owed != null && !isShared && one.options.getRetainHandling() == 0) {
+            if (one.owed != null && !isShared && one.options.getRetainHandling() == 0 && !truth.wasRetainingRefused()) {
                 truth.lastRetained().stream()
                         .filter(last -> isEarlier(one, last)
                                 && isOwed(one, last)

@@ -64,6 +64,9 @@ final class MqttState {
     void addMissing(List<MqttStatus> shards, List<Violation> missing) {
         for (MqttTruth.Logged last : truth.lastRetained()) {
             String stored = retained.getOrDefault(last.message().getTopic(), "");
+            if (stored.isEmpty() && truth.wasRetainingRefused()) {
+                continue;
+            }
             if (!stored.equals(last.message().getPayload().isEmpty() ? "" : MqttTruth.idOf(last.message()))) {
                 missing.add(new Violation(
                         "L12", null, "the retained message is '" + stored + "', but the last in the log is " + last));

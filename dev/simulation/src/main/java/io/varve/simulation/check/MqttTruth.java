@@ -95,6 +95,11 @@ final class MqttTruth {
                 || (logged.isTrimmed() && counts.containsKey(nameOf(MqttObserver.Drop.RETENTION)));
     }
 
+    /** M11: whether a node has had no memory for a retained message of a new name. */
+    boolean wasRetainingRefused() {
+        return counts.containsKey(nameOf(MqttObserver.Drop.RETAINED_LIMIT));
+    }
+
     static String nameOf(MqttObserver.Drop reason) {
         return "dropped as " + reason;
     }

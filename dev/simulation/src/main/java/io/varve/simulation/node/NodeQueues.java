@@ -6,6 +6,7 @@ import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.error.BrokerException;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.loop.Loop;
+import io.varve.memory.StateShare;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.proto.ErrorReasons;
@@ -71,14 +72,18 @@ final class NodeQueues implements LeaderHost {
         this.calls = new NodeCalls(new ClientMachine(host.process(), world.network(), random));
         this.producerIds = front.producerIds();
         this.limbo = new RequestLimbo(world, node.loop(), random);
-        this.coordinator = new QueueCoordinator(STATE_LIMITS, loops, this::failed);
+        this.coordinator =
+                new QueueCoordinator(STATE_LIMITS, MemorySqueeze.pool(host, StateShare.QUEUES), loops, this::failed);
         this.topic = new InternalTopic(
                 coordinator.runtime(),
                 node.nodeId(),
                 node.replicas()::heard,
                 partition -> new CompactedStateLog(node, partition, random));
-        this.cores =
-                new LeaderCores(coordinator.loop(), this, new PendingBudget(PENDING_BYTES), LeaderCores.Limits.DEFAULT);
+        this.cores = new LeaderCores(
+                coordinator.loop(),
+                this,
+                new PendingBudget(PENDING_BYTES, coordinator.pool()),
+                LeaderCores.Limits.DEFAULT);
         coordinator.onEndOfTurn(() -> {
             var unused = now();
             cores.endOfTurn();

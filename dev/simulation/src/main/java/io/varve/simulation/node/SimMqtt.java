@@ -6,6 +6,7 @@ import io.varve.broker.data.AppendGate;
 import io.varve.broker.mqtt.NodeMqtt;
 import io.varve.broker.mqtt.PartitionLogs;
 import io.varve.loop.Loop;
+import io.varve.memory.StateShare;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.coordinator.v1.ConnectionId;
 import io.varve.proto.internal.v1.MqttFrame;
@@ -69,6 +70,7 @@ final class SimMqtt {
                 node.nodeId(),
                 incarnation,
                 LIMITS,
+                MemorySqueeze.pool(host, StateShare.MQTT),
                 new MqttNode.Ports(new SimMqttNetwork(world, node, random), logs, checks),
                 loops,
                 this::failed);
