@@ -23,10 +23,7 @@ final class MemoryReports {
     static Runnable start(MemoryWatch watch, CoreSteps base, List<MemoryBudget> budgets, NodeMetrics metrics) {
         long limitBytes = PlatformDependent.maxDirectMemory();
         watch.addDirectHolder(() -> "%s of %s are in use, of which the buffer pool has reserved %s"
-                .formatted(
-                        size(directUsedBytes()),
-                        size(limitBytes),
-                        size(PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory())));
+                .formatted(size(directUsedBytes()), size(limitBytes), size(pooledBytes())));
         watch.addDirectHolder(() -> "batches hold %s, including the tail cache (tail.cache.bytes is %s)"
                 .formatted(size(Chunk.openBytes()), size(base.config().memory().tailCacheBytes())));
         budgets.forEach(budget -> watch.addDirectHolder(() -> describe(budget.usage())));
@@ -45,6 +42,11 @@ final class MemoryReports {
                         size(budget.limitBytes()),
                         budget.kind().setting(),
                         holders.isEmpty() ? "" : ", most of all for " + holders);
+    }
+
+    /** With very little direct memory, Netty has no pool and reports -1. */
+    private static long pooledBytes() {
+        return Math.max(0, PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory());
     }
 
     /** The JVM compares the buffers' capacity with its limit. */
