@@ -4,11 +4,12 @@ package io.varve.node.bootstrap;
 import static io.varve.node.health.MemoryWatch.size;
 
 import io.netty.buffer.PooledByteBufAllocator;
-import io.netty.util.internal.PlatformDependent;
 import io.varve.broker.data.MemoryBudget;
+import io.varve.node.config.MemoryPlan;
 import io.varve.node.health.MemoryWatch;
 import io.varve.node.metrics.MemoryMetrics;
 import io.varve.node.metrics.NodeMetrics;
+import io.varve.replication.port.NodePush;
 import io.varve.storage.Chunk;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
@@ -21,12 +22,18 @@ final class MemoryReports {
 
     /** Returns what stops the periodic check. */
     static Runnable start(MemoryWatch watch, CoreSteps base, List<MemoryBudget> budgets, NodeMetrics metrics) {
-        long limitBytes = PlatformDependent.maxDirectMemory();
+        long limitBytes = MemoryPlan.CURRENT.directBytes();
         watch.addDirectHolder(() -> "%s of %s are in use, of which the buffer pool has reserved %s"
-                .formatted(size(directUsedBytes()), size(limitBytes), size(pooledBytes())));
+                .formatted(
+                        size(directUsedBytes()),
+                        size(limitBytes),
+                        size(pooledBytes())));
         watch.addDirectHolder(() -> "batches hold %s, including the tail cache (tail.cache.bytes is %s)"
                 .formatted(size(Chunk.openBytes()), size(base.config().memory().tailCacheBytes())));
         budgets.forEach(budget -> watch.addDirectHolder(() -> describe(budget.usage())));
+        NodePush push = base.threads().push();
+        watch.addDirectHolder(() -> "replication has %s in flight, and %s for followers that catch up"
+                .formatted(size(push.live().usedBytes()), size(push.catchUp().usedBytes())));
         metrics.collect(
                 new MemoryMetrics(base.threads().stateMemory(), watch, MemoryReports::directUsedBytes, limitBytes));
         return base.threads().timer().every("checking the node's memory", MemoryWatch.TICK, watch::log);

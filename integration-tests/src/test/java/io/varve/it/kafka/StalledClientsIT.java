@@ -101,7 +101,7 @@ class StalledClientsIT {
             await().untilAsserted(
                             () -> assertThat(metric("varve_budget_used_bytes")).isZero());
             System.out.printf("peak of direct memory: %d MiB%n", peakDirectBytes.get() >> 20);
-            assertThat(peakDirectBytes.get()).isLessThan(DIRECT_MEMORY_LIMIT);
+            assertThat(peakDirectBytes.get()).as("pooled bytes").isPositive().isLessThan(DIRECT_MEMORY_LIMIT);
             assertThat(nodes.errorLines()).isEmpty();
         } finally {
             isOver.set(true);

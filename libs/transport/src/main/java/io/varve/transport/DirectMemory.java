@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
-import io.netty.buffer.AbstractByteBufAllocator;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.PooledByteBufAllocator;
 import java.util.Collections;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -12,12 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the failed allocations of direct memory. The count belongs to the process, as the JVM's limit does. The JVM has no hook for such a
- * failure, so {@link #ALLOCATOR} counts its own, and code that handles the errors of libraries calls {@link #countIfFailure}. <i>Thread-safe.</i>
+ * failure, so {@link CountingAllocator} counts its own, and code that handles the errors of libraries calls {@link #countIfFailure}.
+ *
+ * <p>This class must not use Netty. A log filter calls it while Netty initializes, and a pool that is created then has no arenas. <i>Thread-safe.</i>
  */
 public final class DirectMemory {
-    /** Netty's default pool. A failure is counted even if the caller discards it. */
-    public static final ByteBufAllocator ALLOCATOR = counting(PooledByteBufAllocator.DEFAULT);
-
     private static final int CAUSES_MAX = 16;
 
     /** One error may be seen several times on its way up. This set also guards the writes of {@link #failures}. */
@@ -58,29 +53,5 @@ public final class DirectMemory {
         }
         String message = String.valueOf(cause.getMessage());
         return message.contains("direct buffer memory") || message.contains("direct memory");
-    }
-
-    static ByteBufAllocator counting(ByteBufAllocator pool) {
-        return new AbstractByteBufAllocator(true) {
-            @Override
-            protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
-                return pool.heapBuffer(initialCapacity, maxCapacity);
-            }
-
-            @Override
-            protected ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
-                try {
-                    return pool.directBuffer(initialCapacity, maxCapacity);
-                } catch (OutOfMemoryError e) {
-                    countIfFailure(e);
-                    throw e;
-                }
-            }
-
-            @Override
-            public boolean isDirectBufferPooled() {
-                return pool.isDirectBufferPooled();
-            }
-        };
     }
 }

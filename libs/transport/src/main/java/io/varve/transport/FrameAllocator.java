@@ -42,16 +42,16 @@ final class FrameAllocator extends AbstractByteBufAllocator {
 
     @Override
     protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
-        return DirectMemory.ALLOCATOR.heapBuffer(initialCapacity, maxCapacity);
+        return CountingAllocator.DEFAULT.heapBuffer(initialCapacity, maxCapacity);
     }
 
     @Override
     protected ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
-        return DirectMemory.ALLOCATOR.directBuffer(initialCapacity, maxCapacity);
+        return CountingAllocator.DEFAULT.directBuffer(initialCapacity, maxCapacity);
     }
 
     @Override
     public boolean isDirectBufferPooled() {
-        return DirectMemory.ALLOCATOR.isDirectBufferPooled();
+        return CountingAllocator.DEFAULT.isDirectBufferPooled();
     }
 }
