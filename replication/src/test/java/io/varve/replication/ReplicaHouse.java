@@ -47,6 +47,7 @@ final class ReplicaHouse implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     final SimFs files;
+    final TestNode node = new TestNode();
     final List<String> events = new CopyOnWriteArrayList<>();
     private static final int IO_THREADS = 2;
     private final ExecutorService io = Executors.newFixedThreadPool(IO_THREADS);
@@ -110,8 +111,8 @@ final class ReplicaHouse implements AutoCloseable {
                             events.add(partition.name() + " failed: " + cause.getMessage());
                         }
                     },
-                    SOLE,
-                    PeerPort.NONE,
+                    node,
+                    new AnswersOnly(),
                     ReplicaProbe.NONE,
                     new BacklogReads(task -> backlogGate.execute(task), ReadCache.NONE));
             Partition partition = Partition.open(
@@ -187,6 +188,25 @@ final class ReplicaHouse implements AutoCloseable {
             cold.shutdown();
         }
         assertThat(Chunk.openCount()).as("open chunks").isZero();
+    }
+
+    /** Lets a test play the leader of a partition. */
+    private static final class AnswersOnly implements PeerPort {
+        @Override
+        public void send(int node, List<Outgoing> messages) {
+            messages.forEach(Outgoing::release);
+        }
+
+        @Override
+        public void answer(List<Answer> answers) {
+            answers.forEach(Answer::deliver);
+        }
+
+        @Override
+        public void propose(List<Proposal> proposals) {}
+
+        @Override
+        public void metadataWanted(LogId partition, int leaderEpoch) {}
     }
 
     /** Ends as kill -9 does. */

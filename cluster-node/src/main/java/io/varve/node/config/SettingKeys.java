@@ -135,8 +135,8 @@ final class SettingKeys {
                     PeerTls.Mode.PLAIN,
                     PeerTls.Mode.class,
                     "Whether connections between nodes use mTLS. PLAIN connects in plaintext, MIXED connects with TLS,"
-                        + " and both accept either kind of connection if the node has a certificate. STRICT uses and"
-                        + " accepts only TLS. Use MIXED during the rolling restart that enables TLS.")
+                            + " and both accept either kind of connection if the node has a certificate. STRICT uses and"
+                            + " accepts only TLS. Use MIXED during the rolling restart that enables TLS.")
             .withDefaultNote("PLAIN, or STRICT with security: on");
 
     static final SettingKey<String> SECURITY = new SettingKey<>(
@@ -413,7 +413,7 @@ final class SettingKeys {
             1000,
             86_400_000,
             "The longest transaction timeout that a producer may ask for. An abandoned transaction blocks"
-                + " read_committed consumers of its partitions until its timeout. Use the same value on all nodes.");
+                    + " read_committed consumers of its partitions until its timeout. Use the same value on all nodes.");
 
     static final SettingKey<Long> QUEUE_PENDING = bytes(
                     "queue.pending.bytes",

@@ -28,8 +28,8 @@ public final class ProducerEviction {
         if (early > reported && Math.abs(nowMillis - warnedAtMillis) >= WARNING_PAUSE_MILLIS) {
             LOG.warn(
                     "evicted {} producers before producer.min.idle.ms, because this node's replicas have more than fit"
-                        + " into state.memory.bytes, so their retries can be stored twice; give the node more memory"
-                        + " with VARVE_MEMORY",
+                            + " into state.memory.bytes, so their retries can be stored twice; give the node more memory"
+                            + " with VARVE_MEMORY",
                     early - reported);
             reported = early;
             warnedAtMillis = nowMillis;

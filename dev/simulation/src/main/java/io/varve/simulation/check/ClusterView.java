@@ -3,15 +3,23 @@ package io.varve.simulation.check;
 
 import io.varve.metadata.image.MetadataImage;
 import io.varve.storage.LogId;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The whole cluster as somebody sees it who sees everything. Every answer is of now. */
 public interface ClusterView {
+    /** The nodes' {@code producer.min.idle.ms}, which is above the delivery timeout of every simulated producer. */
+    Duration PRODUCER_MIN_IDLE = Duration.ofSeconds(15);
+
     /** All of them, running or not, in order. */
     List<Integer> nodes();
 
     boolean isRunning(int node);
+
+    default long wallMillis(int node) {
+        return 0;
+    }
 
     /** The broker epoch under which the node's process is registered; -1 if it does not run or is not registered yet. */
     long brokerEpoch(int node);

@@ -3,19 +3,32 @@ package io.varve.simulation.check;
 
 import io.varve.record.BatchHeader;
 import io.varve.replication.producer.ProducerStates;
+import io.varve.replication.producer.ProducerView;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a replica remembers of producers is what a replay of its log gives; looked at when it begins to lead, and
- * every so often.
+ * every so often. An entry may be missing, or have begun again, only if P57 allowed its eviction.
  */
 final class ProducerStateIsFunctionOfLog extends Invariant {
     private static final int CHECKED_IN_ROUNDS = 4;
 
     private final ByteBuffer header = ByteBuffer.allocate(BatchHeader.SIZE_BYTES);
+    /** By batch id: when any replica first appended it. No replica can have seen it earlier. */
+    private final Map<Long, Long> firstAppendedMillis = new HashMap<>();
 
     ProducerStateIsFunctionOfLog(Evidence evidence) {
         super("I18", evidence);
+    }
+
+    @Override
+    void appending(ReplicaMirror replica, BatchSeen batch) {
+        firstAppendedMillis.putIfAbsent(batch.batchId(), evidence.cluster.wallMillis(replica.node));
     }
 
     @Override
@@ -34,13 +47,16 @@ final class ProducerStateIsFunctionOfLog extends Invariant {
             return;
         }
         ProducerStates replayed = new ProducerStates();
+        Map<Long, Long> firstSeenMillis = new HashMap<>();
         for (int i = 0; i < replica.log.size(); i++) {
             BatchSeen batch = replica.log.at(i);
+            long millis = firstAppendedMillis.getOrDefault(batch.batchId(), 0L);
             Ledger.Sent sent = evidence.ledger.batch(batch.batchId());
             ByteBuffer transactional = evidence.transactions.bytes(batch.batchId());
             if (transactional != null) { // I36
                 transactional.putLong(BatchHeader.BASE_OFFSET_AT, batch.baseOffset());
-                replayed.replay(transactional, 0, 0);
+                replayed.replay(transactional, 0, millis);
+                firstSeenMillis.putIfAbsent(BatchHeader.producerId(transactional, 0), millis);
                 continue;
             }
             if (evidence.groups.wrote(batch.batchId())) {
@@ -56,13 +72,28 @@ final class ProducerStateIsFunctionOfLog extends Invariant {
             header.putLong(BatchHeader.PRODUCER_ID_AT, s.producerId());
             header.putShort(BatchHeader.PRODUCER_EPOCH_AT, s.producerEpoch());
             header.putInt(BatchHeader.BASE_SEQUENCE_AT, s.baseSequence());
-            replayed.replay(header, 0, 0);
+            replayed.replay(header, 0, millis);
+            firstSeenMillis.putIfAbsent(s.producerId(), millis);
         }
-        if (!replayed.sameAs(kept)) {
+        long idleBefore = evidence.cluster.wallMillis(replica.node) - ClusterView.PRODUCER_MIN_IDLE.toMillis();
+        LongPredicate mayBeEvicted = id -> id <= kept.highestEvictedId()
+                && firstSeenMillis.getOrDefault(id, 0L) < idleBefore
+                && isExplainedByEviction(Objects.requireNonNull(replayed.view(id)), kept.view(id), idleBefore);
+        if (!replayed.sameAs(kept, mayBeEvicted)) {
             fail(
                     replica.id(),
                     "node " + replica.node + " remembers " + kept + " of its producers, its log up to "
                             + replica.log.endOffset() + " says " + replayed);
         }
+    }
+
+    /** A producer that has returned after its eviction lacks only its earlier batches and markers. */
+    private static boolean isExplainedByEviction(ProducerView inLog, @Nullable ProducerView kept, long idleBefore) {
+        return kept == null
+                ? inLog.lastSeenMillis() < idleBefore && inLog.transactionFirstOffset() < 0
+                : kept.epoch() == inLog.epoch()
+                        && kept.transactionFirstOffset() == inLog.transactionFirstOffset()
+                        && (kept.lastSequence() == inLog.lastSequence()
+                                || kept.lastSequence() == BatchHeader.NO_SEQUENCE);
     }
 }

@@ -44,6 +44,17 @@ public record FaultPlan(long seed, Shape shape, List<Fault> faults) {
         return faults.isEmpty() || (faults.size() == 1 && faults.get(0).what() == FaultClass.ROLLING_RESTART);
     }
 
+    /**
+     * Whether the nodes have room for only a few dozen producer entries (P57). That is so in seeds 40 to 45 of every 50, unless a wall clock jumps,
+     * which would shorten the retry window.
+     */
+    public boolean hasTinyProducerMemory() {
+        return seed % 50 >= 40
+                && seed % 50 <= 45
+                && shape.producers() > 0
+                && !classes().contains(FaultClass.WALL_JUMP);
+    }
+
     /** One line for seed and shape, then one for each fault. Lines that begin with # are not read. */
     public String toText() {
         StringBuilder text = new StringBuilder();

@@ -28,6 +28,8 @@ final class ClientWorkload implements World.Administration {
     private static final int REPLICAS = 3;
     private static final int MAX_PARTITIONS = 6;
     private static final int MAX_TOPICS = 4;
+    private static final int VISITORS = 12;
+    private static final int FIRST_VISITOR = 50;
     private static final List<String> TOPICS = List.of("flushed", "written");
     private static final List<ProducerKind> KINDS = List.of(
             ProducerKind.IDEMPOTENT,
@@ -52,6 +54,7 @@ final class ClientWorkload implements World.Administration {
     private final QueueTraffic queues;
     private final MqttTraffic devices;
     private int created;
+    private boolean hasStopped;
 
     ClientWorkload(World world, OperatorView view) {
         this.world = world;
@@ -111,12 +114,45 @@ final class ClientWorkload implements World.Administration {
             operator.startRecovering();
         }
         producers.forEach(SimProducer::start);
+        if (world.plan().hasTinyProducerMemory()) {
+            addVisitors();
+        }
         consumers.forEach(SimConsumer::start);
         groups.begin();
         transactions.begin();
         queues.begin();
         devices.begin();
         new AccessTraffic(world, view, operator).begin();
+    }
+
+    /** Adds short-lived idempotent producers, which fill the nodes' memory. Every third one returns after it may have been evicted (P57). */
+    private void addVisitors() {
+        for (int i = 0; i < VISITORS; i++) {
+            var setup = new ProducerSetup(
+                    FIRST_VISITOR + i,
+                    ProducerKind.IDEMPOTENT,
+                    TOPICS.get(i % TOPICS.size()),
+                    nodes(),
+                    60 * MILLI,
+                    20,
+                    8_000 * MILLI,
+                    1_000 * MILLI);
+            SimProducer visitor = new SimProducer(world.newClient(), setup, world.checker());
+            producers.add(visitor);
+            visit(visitor, 2_000 * MILLI * (i + 1));
+            if (i % 3 == 0) {
+                visit(visitor, 2_000 * MILLI * (i + 10));
+            }
+        }
+    }
+
+    private void visit(SimProducer visitor, long afterNanos) {
+        world.scheduler().after(afterNanos, "a short-lived producer starts", () -> {
+            if (!hasStopped) {
+                visitor.start();
+            }
+        });
+        world.scheduler().after(afterNanos + 800 * MILLI, "a short-lived producer stops", visitor::stop);
     }
 
     /** Until both topics are there: the first attempts may come before there are enough nodes. */
@@ -140,6 +176,7 @@ final class ClientWorkload implements World.Administration {
 
     /** No more batches: what is open comes to its end. */
     void stopProducing() {
+        hasStopped = true;
         producers.forEach(SimProducer::stop);
         transactions.stop();
         queues.stop();

@@ -14,6 +14,7 @@ import io.varve.queue.leader.OpenCore;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.replication.AckLevel;
+import io.varve.replication.producer.InternalProducers;
 import io.varve.simulation.check.BatchId;
 import io.varve.simulation.client.ClientAnswer;
 import io.varve.simulation.client.ClientRequest;
@@ -60,7 +61,8 @@ final class DeadLetterCopies {
         }
         var unused = queues.producerIds.next().whenComplete((id, failure) -> {
             if (failure == null) {
-                core.post(open -> open.onCopyPlanned(batch.setProducerId(id).build()));
+                core.post(open -> open.onCopyPlanned(
+                        batch.setProducerId(InternalProducers.idFor(id)).build()));
             } else {
                 fail("there is no producer id", false);
             }

@@ -14,6 +14,7 @@ import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
 import io.varve.replication.PeerPort;
 import io.varve.replication.port.Resignation;
+import io.varve.replication.producer.ProducerMemory;
 import io.varve.simulation.check.MqttChecks;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.storage.DataDirectory;
@@ -39,6 +40,7 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
     private MetadataImage image = MetadataImage.EMPTY;
     private @Nullable MetadataUpdate early; // what came before the node was registered
     private boolean following;
+    private final ProducerMemory producerMemory;
     private long sessions;
 
     /**
@@ -59,6 +61,7 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
 
     NodeReplicas(NodeServices node, DataDirectory directory, Process process, SimHost host) {
         this.node = node;
+        this.producerMemory = host.newProducerMemory();
         this.virtual = process.virtual();
         this.watch = new ReplicaWatch(node.nodeId(), directory, node.events(), host);
         this.loops = process.partitionLoops();
@@ -179,6 +182,11 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
     @Override
     public long brokerEpoch() {
         return node.brokerEpoch();
+    }
+
+    @Override
+    public ProducerMemory producerMemory() {
+        return producerMemory;
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.node.registration.BrokerEpochs;
 import io.varve.replication.link.LinkSettings;
+import io.varve.replication.producer.ProducerMemory;
 import io.varve.simulation.check.Stop;
 import io.varve.simulation.engine.NodeProcess;
 import io.varve.simulation.engine.SimRandom;
@@ -90,6 +91,11 @@ public final class SimHost {
 
     DiskPace pace() {
         return pace;
+    }
+
+    /** Returns the memory of a new process. */
+    ProducerMemory newProducerMemory() {
+        return TightLimits.producerMemory(world.plan());
     }
 
     SimRandom random() {

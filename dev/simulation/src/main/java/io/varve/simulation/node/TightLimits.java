@@ -2,6 +2,7 @@
 package io.varve.simulation.node;
 
 import io.varve.group.GroupSettings;
+import io.varve.memory.StateMemory;
 import io.varve.metadata.controller.SlowNodeSettings;
 import io.varve.metadata.image.TopicImage;
 import io.varve.node.partition.TopicSettings;
@@ -10,7 +11,10 @@ import io.varve.replication.ReplicaSettings;
 import io.varve.replication.leader.LeaderSettings;
 import io.varve.replication.link.LinkSettings;
 import io.varve.replication.port.NodePush;
+import io.varve.replication.producer.ProducerMemory;
+import io.varve.simulation.check.ClusterView;
 import io.varve.simulation.check.MqttChecks;
+import io.varve.simulation.engine.FaultPlan;
 import io.varve.storage.CompactionSettings;
 import io.varve.storage.Durability;
 import io.varve.storage.JournalSettings;
@@ -89,6 +93,15 @@ final class TightLimits {
                 topic.configs(),
                 log,
                 new ReplicaSettings(nodeId, durability, false, normal.maxBatchBytes(), STAGED_BYTES_MAX));
+    }
+
+    /** In some runs, there is room for little more than the producers that write all the time. */
+    static ProducerMemory producerMemory(FaultPlan plan) {
+        if (!plan.hasTinyProducerMemory()) {
+            return ProducerMemory.unbounded();
+        }
+        return ProducerMemory.of(
+                new StateMemory(plan.shape().transactions() ? 16 << 10 : 6 << 10), ClusterView.PRODUCER_MIN_IDLE);
     }
 
     /** Nodes of both kinds side by side: every other one flushes in its journal, whose files are soon full. */

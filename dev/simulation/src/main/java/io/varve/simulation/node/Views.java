@@ -46,6 +46,11 @@ final class Views implements ClusterView {
     }
 
     @Override
+    public long wallMillis(int node) {
+        return Objects.requireNonNull(hosts.get(node)).process().clock().wallMillis();
+    }
+
+    @Override
     public long brokerEpoch(int node) {
         RunningNode process = running(node);
         return process == null || process.brokerEpoch() == 0 ? -1 : process.brokerEpoch();
