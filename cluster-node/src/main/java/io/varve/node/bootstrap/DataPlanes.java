@@ -18,7 +18,7 @@ import io.varve.node.metrics.RefusedBatchMetrics;
 import io.varve.node.peer.ForwardGrpcService;
 import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.node.upkeep.DiskWatch;
-import io.varve.transport.CountingAllocator;
+import io.varve.transport.BufferPool;
 import java.time.InstantSource;
 
 /** Assembles the broker's data plane from the parts of a node. */
@@ -32,8 +32,8 @@ final class DataPlanes {
             DiskWatch disk,
             NodeMetrics metrics) {
         ThreadsStep threads = base.threads();
-        var resources = new DataResources(
-                threads.network().workers(), threads.calls(), threads.codecs(), CountingAllocator.DEFAULT);
+        var resources =
+                new DataResources(threads.network().workers(), threads.calls(), threads.codecs(), BufferPool.DEFAULT);
         var throttle = new ProducerIdThrottle(threads.producerMemory(), InstantSource.system(), resources::schedule);
         ProducerIdBlocks blocks = transactions.producerIds();
         ProducerIds producerIds = new ProducerIds(blocks::next, blocks::retireBelow, throttle::turn);

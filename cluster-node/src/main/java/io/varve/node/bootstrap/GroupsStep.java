@@ -13,7 +13,7 @@ import io.varve.group.GroupSettings;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.proto.v1.GroupDescription;
-import io.varve.transport.CountingAllocator;
+import io.varve.transport.BufferPool;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -54,7 +54,7 @@ final class GroupsStep implements NodeStep {
                 base.config().identity().id(),
                 base.metadata().source()::image,
                 partition -> new PartitionCoordinatorLog(
-                        partition, CountingAllocator.DEFAULT, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES));
+                        partition, BufferPool.DEFAULT, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES));
     }
 
     /** What partitions tell when they begin or cease to lead. */

@@ -3,7 +3,6 @@ package io.varve.node.bootstrap;
 
 import static io.varve.node.health.MemoryWatch.size;
 
-import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.node.config.MemoryPlan;
 import io.varve.node.health.MemoryWatch;
@@ -11,6 +10,7 @@ import io.varve.node.metrics.MemoryMetrics;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.replication.port.NodePush;
 import io.varve.storage.Chunk;
+import io.varve.transport.BufferPool;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.List;
@@ -24,10 +24,7 @@ final class MemoryReports {
     static Runnable start(MemoryWatch watch, CoreSteps base, List<MemoryBudget> budgets, NodeMetrics metrics) {
         long limitBytes = MemoryPlan.CURRENT.directBytes();
         watch.addDirectHolder(() -> "%s of %s are in use, of which the buffer pool has reserved %s"
-                .formatted(
-                        size(directUsedBytes()),
-                        size(limitBytes),
-                        size(pooledBytes())));
+                .formatted(size(directUsedBytes()), size(limitBytes), size(BufferPool.pooledBytes())));
         watch.addDirectHolder(() -> "batches hold %s, including the tail cache (tail.cache.bytes is %s)"
                 .formatted(size(Chunk.openBytes()), size(base.config().memory().tailCacheBytes())));
         budgets.forEach(budget -> watch.addDirectHolder(() -> describe(budget.usage())));
@@ -49,11 +46,6 @@ final class MemoryReports {
                         size(budget.limitBytes()),
                         budget.kind().setting(),
                         holders.isEmpty() ? "" : ", most of all for " + holders);
-    }
-
-    /** With very little direct memory, Netty has no pool and reports -1. */
-    private static long pooledBytes() {
-        return Math.max(0, PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory());
     }
 
     /** The JVM compares the buffers' capacity with its limit. */

@@ -21,7 +21,7 @@ import io.varve.node.peer.GrpcMqttNetwork;
 import io.varve.node.peer.MqttLinkGrpcService;
 import io.varve.node.peer.PeerChannels;
 import io.varve.pubsub.MqttNode;
-import io.varve.transport.CountingAllocator;
+import io.varve.transport.BufferPool;
 import java.security.SecureRandom;
 import java.util.Objects;
 import java.util.UUID;
@@ -60,8 +60,8 @@ final class MqttStep implements NodeStep {
         int self = base.config().identity().id();
         var network = new GrpcMqttNetwork(
                 to -> base.peers().channels().channel(to, PeerChannels.Use.MQTT), this::queuedFrameBytes);
-        var logs = new PartitionLogs(
-                replicas, this::maxBatchBytes, disk, CountingAllocator.DEFAULT, System::nanoTime, parsers);
+        var logs =
+                new PartitionLogs(replicas, this::maxBatchBytes, disk, BufferPool.DEFAULT, System::nanoTime, parsers);
         MqttNode cores = new MqttNode(
                 self,
                 new SecureRandom().nextLong(),
@@ -75,7 +75,7 @@ final class MqttStep implements NodeStep {
                 self,
                 base.metadata().source()::image,
                 partition -> new PartitionCoordinatorLog(
-                        partition, CountingAllocator.DEFAULT, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES));
+                        partition, BufferPool.DEFAULT, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES));
         metrics.collect(new MqttGauges(cores::status, base.config().mqtt()));
         base.peers().listener().add(new MqttLinkGrpcService(cores::receive, cores.runtime()::execute));
     }

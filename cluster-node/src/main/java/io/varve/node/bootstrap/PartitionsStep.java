@@ -20,7 +20,7 @@ import io.varve.replication.ReplicaProbe;
 import io.varve.replication.port.Resignation;
 import io.varve.replication.producer.ProducerMemory;
 import io.varve.storage.LogId;
-import io.varve.transport.CountingAllocator;
+import io.varve.transport.BufferPool;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -101,7 +101,7 @@ final class PartitionsStep implements NodeStep {
         PartitionRuntime runtime = new PartitionRuntime(
                 base.threads().loops(),
                 base.threads().coldReads(),
-                CountingAllocator.DEFAULT,
+                BufferPool.DEFAULT,
                 new News(resignations, coordinators),
                 new Facts(),
                 push.push(),

@@ -25,7 +25,7 @@ import io.varve.node.peer.QueueStateGrpcService;
 import io.varve.queue.QueueCoordinator;
 import io.varve.queue.core.QueuePartition;
 import io.varve.queue.state.QueueStates;
-import io.varve.transport.CountingAllocator;
+import io.varve.transport.BufferPool;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -68,7 +68,7 @@ final class QueuesStep implements NodeStep {
                 base.config().identity().id(),
                 base.metadata().source()::image,
                 partition -> new PartitionCoordinatorLog(
-                        partition, CountingAllocator.DEFAULT, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES),
+                        partition, BufferPool.DEFAULT, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES),
                 base.threads().calls());
     }
 

@@ -21,7 +21,7 @@ import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.replication.Partition;
 import io.varve.replication.Role;
 import io.varve.transaction.machine.TransactionSettings;
-import io.varve.transport.CountingAllocator;
+import io.varve.transport.BufferPool;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -74,7 +74,7 @@ final class TransactionsStep implements NodeStep {
                 producerIds::next,
                 observer,
                 partition -> new PartitionCoordinatorLog(
-                        partition, CountingAllocator.DEFAULT, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES));
+                        partition, BufferPool.DEFAULT, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES));
         transactions = started;
         observer.bind(started.coordinator());
         base.peers()

@@ -14,9 +14,9 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.netty.buffer.PooledByteBufAllocator;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.varve.proto.v1.NodeTraffic;
+import io.varve.transport.BufferPool;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.TimeUnit;
 
@@ -49,7 +49,7 @@ public final class NodeMetrics implements AutoCloseable {
         new FileDescriptorMetrics().bindTo(registry);
         gc.bindTo(registry);
         bindUnderCustomaryNames();
-        Gauge.builder("varve.buffers.pooled.bytes", PooledByteBufAllocator.DEFAULT.metric()::usedDirectMemory)
+        Gauge.builder("varve.buffers.pooled.bytes", BufferPool::pooledBytes)
                 .description("Direct memory held by the network buffer pool.")
                 .register(registry);
     }

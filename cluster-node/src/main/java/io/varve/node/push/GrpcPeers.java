@@ -8,9 +8,9 @@ import io.varve.loop.Loop;
 import io.varve.node.config.HostPort;
 import io.varve.proto.internal.v1.ExchangeResponse;
 import io.varve.replication.protocol.PeerStream;
+import io.varve.transport.BufferPool;
 import io.varve.transport.BulkMethods;
 import io.varve.transport.ChannelFactory;
-import io.varve.transport.CountingAllocator;
 import io.varve.transport.EventLoops;
 import io.varve.transport.ExchangeFrame;
 import io.varve.transport.PeerTls;
@@ -44,7 +44,7 @@ public final class GrpcPeers implements PeerTransport {
         this.settings = settings;
         this.channels = new ChannelFactory(
                 network, settings.channels(), tls.forChannels().orElse(null));
-        this.method = BulkMethods.exchange(CountingAllocator.DEFAULT, settings.maxPayloadBytes());
+        this.method = BulkMethods.exchange(BufferPool.DEFAULT, settings.maxPayloadBytes());
     }
 
     /** For the listener between nodes; never for clients. */

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the failed allocations of direct memory. The count belongs to the process, as the JVM's limit does. The JVM has no hook for such a
- * failure, so {@link CountingAllocator} counts its own, and code that handles the errors of libraries calls {@link #countIfFailure}.
+ * failure, so {@link BufferPool} counts its own, and code that handles the errors of libraries calls {@link #countIfFailure}.
  *
  * <p>This class must not use Netty. A log filter calls it while Netty initializes, and a pool that is created then has no arenas. <i>Thread-safe.</i>
  */

@@ -42,16 +42,16 @@ final class FrameAllocator extends AbstractByteBufAllocator {
 
     @Override
     protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
-        return CountingAllocator.DEFAULT.heapBuffer(initialCapacity, maxCapacity);
+        return BufferPool.DEFAULT.heapBuffer(initialCapacity, maxCapacity);
     }
 
     @Override
     protected ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
-        return CountingAllocator.DEFAULT.directBuffer(initialCapacity, maxCapacity);
+        return BufferPool.DEFAULT.directBuffer(initialCapacity, maxCapacity);
     }
 
     @Override
     public boolean isDirectBufferPooled() {
-        return CountingAllocator.DEFAULT.isDirectBufferPooled();
+        return BufferPool.DEFAULT.isDirectBufferPooled();
     }
 }

@@ -20,7 +20,7 @@ class DirectMemoryTest {
     @Test
     void aFailureOfTheJdkIsCountedOnceHoweverOftenItIsWrapped() {
         // The tests' JVM has less direct memory than this.
-        assertThatThrownBy(() -> new CountingAllocator(new UnpooledByteBufAllocator(true)).directBuffer(1 << 30))
+        assertThatThrownBy(() -> new BufferPool(new UnpooledByteBufAllocator(true)).directBuffer(1 << 30))
                 .isInstanceOf(OutOfMemoryError.class)
                 .satisfies(failure -> {
                     assertThat(counted()).isEqualTo(1);
