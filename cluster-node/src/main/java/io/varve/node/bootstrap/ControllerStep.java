@@ -11,6 +11,7 @@ import io.varve.metadata.runtime.ControllerLoop;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.control.ControllerClient;
 import io.varve.node.control.ControllerGrpcService;
+import io.varve.node.control.NetworkLag;
 import io.varve.node.control.NodeDialler;
 import io.varve.node.control.Voters;
 import io.varve.proto.Uuids;
@@ -99,6 +100,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
                         Objects.requireNonNull(dials),
                         settings.dialTimeout()),
                 threads.tasks());
+        loop.pauseWhile(new NetworkLag(threads.network().afterSockets(), settings.session(), System::nanoTime));
         ControllerGrpcService serving = new ControllerGrpcService(loop);
         here = loop;
         service = serving;

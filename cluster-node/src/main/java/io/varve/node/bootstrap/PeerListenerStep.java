@@ -12,6 +12,7 @@ import io.varve.node.push.PushSettings;
 import io.varve.proto.Release;
 import io.varve.transport.ChannelFactory;
 import io.varve.transport.ChannelSettings;
+import io.varve.transport.ClientTrust;
 import io.varve.transport.PeerTls;
 import java.io.IOException;
 import java.util.Objects;
@@ -60,13 +61,12 @@ final class PeerListenerStep implements NodeStep {
             throw Addresses.failure(SETTING, bind, e);
         }
         StartingServices.of(config.identity().id()).forEach(listener::add);
-        ChannelFactory factory = new ChannelFactory(
-                threads.network(),
-                ChannelSettings.forMessagesUpTo(
-                        (int) Math.max(config.memory().maxBatchBytes(), DELTA_BYTES), "varve-node/" + Release.VERSION),
-                tls().forChannels().orElse(null));
+        ChannelSettings settings = ChannelSettings.forMessagesUpTo(
+                (int) Math.max(config.memory().maxBatchBytes(), DELTA_BYTES), "varve-node/" + Release.VERSION);
+        ClientTrust trust = tls().forChannels().orElse(null);
         channels = new PeerChannels(
-                factory,
+                new ChannelFactory(threads.network(), settings, trust),
+                new ChannelFactory(threads.control(), settings, trust),
                 addresses.quorum().voters().stream()
                         .collect(Collectors.toMap(VoterAddress::nodeId, VoterAddress::peer)));
     }

@@ -41,6 +41,7 @@ final class ThreadsStep implements NodeStep {
     private final ProducerMemory producerMemory;
     private @Nullable LoopGroup loops;
     private @Nullable EventLoops network;
+    private @Nullable EventLoops control;
     private @Nullable ExecutorService coldReads;
     private @Nullable ExecutorService backlogReads;
     private @Nullable ExecutorService calls;
@@ -68,6 +69,7 @@ final class ThreadsStep implements NodeStep {
     public void start() {
         EventLoops carrying = EventLoops.open("network", config.threads().network());
         network = carrying;
+        control = EventLoops.open("control", 1);
         loops = new LoopGroup(
                 config.threads().partitionLoops(),
                 config.memory().tailCacheBytes(),
@@ -103,6 +105,11 @@ final class ThreadsStep implements NodeStep {
 
     EventLoops network() {
         return Objects.requireNonNull(network);
+    }
+
+    /** Carries this node's heartbeats and its other calls to nodes. */
+    EventLoops control() {
+        return Objects.requireNonNull(control);
     }
 
     ExecutorService coldReads() {
@@ -148,6 +155,7 @@ final class ThreadsStep implements NodeStep {
         ThreadPools.stop("call", calls());
         ThreadPools.stop("codec", codecs());
         ThreadPools.stop("voter-note", voterNotes());
+        control().close();
         network().close();
         loops().close();
         ThreadPools.stop("cold-read", coldReads());

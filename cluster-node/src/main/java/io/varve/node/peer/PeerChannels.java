@@ -29,6 +29,7 @@ public final class PeerChannels implements AutoCloseable {
     private static final long CLOSE_SECONDS = 2;
 
     private final ChannelFactory factory;
+    private final ChannelFactory forCalls;
     private final Map<Integer, HostPort> configured;
     private final Map<Key, Kept> kept = new HashMap<>(); // guarded by this
     private Map<Integer, HostPort> voters; // guarded by this
@@ -61,7 +62,13 @@ public final class PeerChannels implements AutoCloseable {
 
     /** @param voters peer addresses by node id, as configured */
     public PeerChannels(ChannelFactory factory, Map<Integer, HostPort> voters) {
+        this(factory, factory, voters);
+    }
+
+    /** @param forCalls creates the channels that carry heartbeats, which must not wait behind the data path */
+    public PeerChannels(ChannelFactory factory, ChannelFactory forCalls, Map<Integer, HostPort> voters) {
         this.factory = factory;
+        this.forCalls = forCalls;
         this.configured = Map.copyOf(voters);
         this.voters = configured;
     }
@@ -127,9 +134,10 @@ public final class PeerChannels implements AutoCloseable {
         if (address == null || closed) {
             return Optional.empty();
         }
+        ChannelFactory channels = use == Use.CALLS ? forCalls : factory;
         Kept found = kept.computeIfAbsent(
                 new Key(nodeId, use),
-                key -> new Kept(address, new ReconnectingChannel(factory.create(address.host(), address.port()))));
+                key -> new Kept(address, new ReconnectingChannel(channels.create(address.host(), address.port()))));
         hurry(found);
         return Optional.of(found.channel);
     }

@@ -18,6 +18,9 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -63,6 +66,15 @@ public final class EventLoops implements AutoCloseable {
     /** For work that must run on one I/O thread, such as feeding a stream: `workers().next()`. */
     public EventLoopGroup workers() {
         return workers;
+    }
+
+    /** Returns an executor for each I/O thread. It schedules a task, because Netty runs scheduled tasks only after it has read its sockets. */
+    public List<Executor> afterSockets() {
+        List<Executor> executors = new ArrayList<>();
+        workers.forEach(loop -> executors.add(task -> {
+            var unused = loop.schedule(task, 0, TimeUnit.NANOSECONDS);
+        }));
+        return executors;
     }
 
     Class<? extends Channel> socketType() {

@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,6 +53,7 @@ public final class ControllerLoop implements AutoCloseable {
     private volatile long leadingTerm; // volatile: written by whoever applies the log, read by every thread
     private volatile long activeTerm; // volatile: written by the loop, read by every thread
     private volatile boolean closed; // volatile: any thread closes
+    private BooleanSupplier isPaused = () -> false; // confined to the loop
 
     private ControllerLoop(
             Loop.Factory loops,
@@ -83,13 +85,19 @@ public final class ControllerLoop implements AutoCloseable {
             TaskWatch watch) {
         var started = new ControllerLoop(loops, quorum, nodeId, incarnation, settings, nodes, watch);
         quorum.addListener(started.new Leadership());
-        RepeatedTask.start(
-                started.loop,
-                "the controller",
-                settings.tick(),
-                watch,
-                () -> started.core.tick(started.loop.nowNanos()));
+        RepeatedTask.start(started.loop, "the controller", settings.tick(), watch, started::tick);
         return started;
+    }
+
+    /** Skips the periodic passes while this is true. The time of skipped passes does not count as the silence of any node. */
+    public void pauseWhile(BooleanSupplier condition) {
+        loop.post(() -> isPaused = condition);
+    }
+
+    private void tick() {
+        if (!isPaused.getAsBoolean()) {
+            core.tick(loop.nowNanos());
+        }
     }
 
     /** Whether this node is the active controller. May be out of date the moment it is read. */
