@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata;
 
+import java.util.OptionalLong;
 import io.varve.metadata.command.BrokerRef;
 import java.util.Optional;
 
@@ -13,6 +14,7 @@ import java.util.Optional;
  * @param directoryFailed whether its data directory failed, so that nothing more may be written there (P36)
  * @param diskNearlyFull whether it is to get no more than it has
  * @param latencies empty until the node has measured for long enough
+ * @param partitionLimitBytes the heap that partitions may take on the node; empty if it sets no limit
  */
 public record BrokerHeartbeat(
         BrokerRef broker,
@@ -21,7 +23,8 @@ public record BrokerHeartbeat(
         boolean wantShutdown,
         boolean directoryFailed,
         boolean diskNearlyFull,
-        Optional<LatencyReport> latencies) {
+        Optional<LatencyReport> latencies,
+        OptionalLong partitionLimitBytes) {
     public BrokerHeartbeat(
             BrokerRef broker,
             long appliedIndex,
@@ -29,7 +32,7 @@ public record BrokerHeartbeat(
             boolean wantShutdown,
             boolean directoryFailed,
             boolean diskNearlyFull) {
-        this(broker, appliedIndex, wantFence, wantShutdown, directoryFailed, diskNearlyFull, Optional.empty());
+        this(broker, appliedIndex, wantFence, wantShutdown, directoryFailed, diskNearlyFull, Optional.empty(), OptionalLong.empty());
     }
 
     public BrokerHeartbeat(BrokerRef broker, long appliedIndex, boolean wantFence, boolean wantShutdown) {
@@ -38,6 +41,10 @@ public record BrokerHeartbeat(
 
     public BrokerHeartbeat withMeasurements(boolean isNearlyFull, Optional<LatencyReport> measured) {
         return new BrokerHeartbeat(
-                broker, appliedIndex, wantFence, wantShutdown, directoryFailed, isNearlyFull, measured);
+                broker, appliedIndex, wantFence, wantShutdown, directoryFailed, isNearlyFull, measured, partitionLimitBytes);
+    }
+
+    public BrokerHeartbeat withPartitionLimit(OptionalLong bytes) {
+        return new BrokerHeartbeat(broker, appliedIndex, wantFence, wantShutdown, directoryFailed, diskNearlyFull, latencies, bytes);
     }
 }

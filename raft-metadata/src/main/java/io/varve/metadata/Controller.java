@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata;
 
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.AddMqttRoute;
@@ -90,7 +91,7 @@ public final class Controller {
     public CompletableFuture<List<TopicResult>> createTopics(List<NewTopicSpec> topics, boolean validateOnly) {
         var body = TopicRequests.create(topics, ids, seed());
         return validateOnly
-                ? CompletableFuture.completedFuture(topics(TopicRequests.dryRun(image.get(), body)))
+                ? validate(body).thenApply(Controller::topics)
                 : execute(once(body)).thenApply(Controller::topics);
     }
 
@@ -156,10 +157,17 @@ public final class Controller {
         }
         var wanted = body.apply(topic.get().id());
         var result = dry
-                ? CompletableFuture.completedFuture(TopicRequests.dryRun(now, wanted))
-                        .thenApply(Controller::unlessRefused)
+                ? validate(wanted)
                 : execute(once(wanted));
         return result.thenApply(r -> topics(r).get(0));
+    }
+
+    /** Only the controller knows whether the nodes have memory for more partitions. */
+    private CompletableFuture<CommandResult> validate(CommandBody body) {
+        var now = image.get();
+        return now.featureLevel() >= FeatureRange.MEMORY_BOUNDS && !(body instanceof AlterConfigs)
+                ? execute(MetadataCommand.validation(body))
+                : CompletableFuture.completedFuture(TopicRequests.dryRun(now, body)).thenApply(Controller::unlessRefused);
     }
 
     /** A block of producer ids that nobody else gets. */

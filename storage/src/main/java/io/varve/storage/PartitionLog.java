@@ -91,6 +91,9 @@ public interface PartitionLog {
     /** Returns the total size of the segments. */
     long sizeBytes();
 
+    /** Returns the number of segments. */
+    int segmentCount();
+
     /**
      * Returns the leader epochs up to {@link #stagedEndOffset}, oldest first. Epochs without records are omitted,
      * except for the last. The list is immutable and is not copied, so it is cheap enough to get for every append.

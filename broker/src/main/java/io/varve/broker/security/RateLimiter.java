@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.security;
 
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -18,6 +19,9 @@ final class RateLimiter {
     /** A client asks again after this time, because its quota may have been raised. */
     private static final long LONGEST_WAIT_MILLIS = 10_000;
 
+    private static final long SWEEP_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final AtomicLong sweptNanos;
     private final LongSupplier nanos;
     private final Map<String, Account> accounts = new ConcurrentHashMap<>();
 
@@ -25,6 +29,7 @@ final class RateLimiter {
 
     RateLimiter(LongSupplier nanos) {
         this.nanos = nanos;
+        this.sweptNanos = new AtomicLong(nanos.getAsLong());
     }
 
     /**
@@ -37,6 +42,7 @@ final class RateLimiter {
             return 0;
         }
         long now = nanos.getAsLong();
+        dropIdle(now);
         Account after = accounts.compute(principal, (who, before) -> {
             long ahead = before == null || before.rate() != rate
                     ? -BURST_NANOS
@@ -45,5 +51,18 @@ final class RateLimiter {
         });
         return (int)
                 Math.max(0, Math.min(LONGEST_WAIT_MILLIS, TimeUnit.NANOSECONDS.toMillis(after.paidUntilNanos() - now)));
+    }
+
+    /** An account that has accumulated its whole burst is the same as none. */
+    private void dropIdle(long now) {
+        long swept = sweptNanos.get();
+        if (now - swept >= SWEEP_NANOS && sweptNanos.compareAndSet(swept, now)) {
+            accounts.values().removeIf(account -> account.paidUntilNanos() - now <= -BURST_NANOS);
+        }
+    }
+
+    /** Returns how many principals have an account. */
+    int size() {
+        return accounts.size();
     }
 }

@@ -57,6 +57,17 @@ class LimitsTest {
     }
 
     @Test
+    void shouldDropTheAccountsOfIdlePrincipalsButKeepDebts() {
+        RateLimiter throttle = new RateLimiter(nanos::get);
+        throttle.charge("gone", 1_000, 1_000);
+        throttle.charge("greedy", 1_000, 1_000_000);
+        nanos.addAndGet(TimeUnit.MINUTES.toNanos(2));
+
+        assertThat(throttle.charge("greedy", 1_000, 0)).isPositive();
+        assertThat(throttle.size()).isOne();
+    }
+
+    @Test
     void shouldKeepEachToTheirOwnRate() {
         RateLimiter throttle = new RateLimiter(nanos::get);
         assertThat(throttle.charge("greedy", 1_000, 1_000))

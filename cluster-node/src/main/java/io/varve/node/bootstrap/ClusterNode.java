@@ -64,6 +64,7 @@ public final class ClusterNode implements AutoCloseable {
         this.http = new HttpStep(config.network(), certificate, health, metrics);
         var addresses = new AddressesStep(config);
         var threads = new ThreadsStep(config, tasks);
+        threads.stateMemory().limitLoading(StoredStateCheck.ceilingBytes(), this::stateTooLarge);
         this.disk = diskWatch(threads);
         var calls = new CallMetrics(metrics.registry());
         var data = new DataDirectoryStep(config, new TimedFiles(files, metrics.times()::flushed));
@@ -282,6 +283,10 @@ public final class ClusterNode implements AutoCloseable {
             root = root.getCause();
         }
         return root == cause ? String.valueOf(cause.getMessage()) : cause.getMessage() + ": " + root.getMessage();
+    }
+
+    private void stateTooLarge(long storedBytes) {
+        fail(StoredStateCheck.failure(config.identity().id(), storedBytes, Runtime.getRuntime().maxMemory()));
     }
 
     private void metadataLost(Throwable cause) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.metadata.topic.PartitionCosts;
 import io.varve.node.config.MemoryConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.registration.BrokerEpochs;
@@ -48,6 +49,9 @@ final class DataDirectoryStep implements NodeStep {
             DirectoryIdentity identity = DataDirectory.identify(files, path);
             Identities.requireNode(path, identity, config.identity().id());
             Identities.requireCluster(path, identity, config.cluster().clusterId());
+            Path logs = path.resolve("logs");
+            long replicas = files.isDirectory(logs) ? files.list(logs).size() : 0;
+            StoredStateCheck.require(config.identity().id(), replicas * (PartitionCosts.REPLICA_BYTES + PartitionCosts.PARTITION_BYTES));
             epochs = new BrokerEpochs(files, path, identity.directoryId());
             // Before any log is opened for writing (P29). A process that fails to get the lock took nothing away: the
             // one that has it took it long ago.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.memory.StateMemory;
+import io.varve.node.partition.PartitionMemory;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.ResignLeadership;
@@ -134,8 +136,21 @@ final class PartitionsStep implements NodeStep {
         base.peers().listener().add(new ReplicaGrpcService(reports::report));
         // What the image does not know is set aside: one that has this registration knows all that came before it.
         awaited(base.controller().client().reached(base.broker().broker().brokerEpoch()), "send it the metadata");
+        chargePartitions(session);
         made.follow(base.metadata().source());
         awaited(session.unfenced(), "unfence it");
+    }
+
+    /** Ends the start before any replica is opened if they cannot all fit. */
+    private void chargePartitions(BrokerSession session) throws StartFailure {
+        int nodeId = base.config().identity().id();
+        StateMemory pool = base.threads().stateMemory();
+        PartitionMemory memory = new PartitionMemory(nodeId, pool);
+        Runnable update = () -> memory.update(image(), partitions().table());
+        update.run();
+        StoredStateCheck.require(nodeId, pool.storedBytes());
+        var unused = base.threads().timer().every("charging partitions", PartitionMemory.INTERVAL, update::run);
+        session.reportPartitionLimit(memory::limitBytes, bytes -> base.threads().timer().execute(() -> memory.refused(bytes)));
     }
 
     MetadataImage image() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.control;
 
+import java.util.OptionalLong;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.BrokerHeartbeat;
@@ -92,6 +93,7 @@ final class ControlMessages {
     static HeartbeatRequest request(long number, BrokerHeartbeat heartbeat) {
         var request = HeartbeatRequest.newBuilder();
         heartbeat.latencies().ifPresent(report -> request.setLatencies(latencies(report)));
+        heartbeat.partitionLimitBytes().ifPresent(request::setPartitionLimitBytes);
         return request.setNumber(number)
                 .setNodeId(heartbeat.broker().nodeId())
                 .setBrokerEpoch(heartbeat.broker().brokerEpoch())
@@ -111,7 +113,8 @@ final class ControlMessages {
                 request.getWantShutdown(),
                 request.getDirectoryFailed(),
                 request.getDiskNearlyFull(),
-                request.hasLatencies() ? Optional.of(latencies(request.getLatencies())) : Optional.empty());
+                request.hasLatencies() ? Optional.of(latencies(request.getLatencies())) : Optional.empty(),
+ request.hasPartitionLimitBytes() ? OptionalLong.of(request.getPartitionLimitBytes()) : OptionalLong.empty());
     }
 
     private static NodeLatencies latencies(LatencyReport report) {
@@ -151,7 +154,7 @@ final class ControlMessages {
                         .setControllerEpoch(reply.controllerEpoch())
                         .setFenced(reply.fenced())
                         .setMayStop(reply.mayStop())
-                        .setFencedIndex(reply.fencedIndex()))
+                        .setFencedIndex(reply.fencedIndex()).setRefusedPartitionBytes(reply.refusedPartitionBytes()))
                 .build();
     }
 
@@ -160,7 +163,7 @@ final class ControlMessages {
             case ACCEPTED -> {
                 HeartbeatAccepted a = response.getAccepted();
                 yield new VoterAnswer.Given<>(
-                        new HeartbeatReply(a.getControllerEpoch(), a.getFenced(), a.getMayStop(), a.getFencedIndex()));
+                        new HeartbeatReply(a.getControllerEpoch(), a.getFenced(), a.getMayStop(), a.getFencedIndex(), a.getRefusedPartitionBytes()));
             }
             case REFUSED -> refusal(response.getRefused());
             case OUTCOME_NOT_SET -> new VoterAnswer.Unreachable<>(true, "its response was empty");

@@ -302,6 +302,7 @@ final class RoleTransitions {
     /** Neither closing nor what comes then runs on the thread that others wait for. */
     private void closing(ReplicaId replica, String why, Function<String, Farewell> then) {
         unfinished.remove(replica);
+        uncleanEpochs.remove(logId(replica));
         Optional<HostedPartition> hosted = table.find(replica.topicId(), replica.partition());
         hosted.ifPresent(table::remove);
         String name = hosted.map(h -> h.partition().name())

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.registration;
 
+import java.util.function.LongSupplier;
+import java.util.function.LongConsumer;
+import java.util.OptionalLong;
 import io.varve.loop.Loop;
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.HeartbeatReply;
@@ -71,6 +74,8 @@ public final class BrokerSession implements AutoCloseable {
     private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
     private final CompletableFuture<Void> relieved = new CompletableFuture<>();
     private Supplier<Optional<LatencyReport>> latencies = Optional::empty; // confined to the loop
+    private Supplier<OptionalLong> partitionLimit = OptionalLong::empty; // confined to the loop
+    private LongConsumer onPartitionsRefused = bytes -> {}; // confined to the loop
     private final Loop loop;
     private volatile boolean closed; // volatile: any thread closes
 
@@ -128,6 +133,18 @@ public final class BrokerSession implements AutoCloseable {
     /** Adds these measurements to every later heartbeat (P51). The supplier must not block. */
     public void reportLatencies(Supplier<Optional<LatencyReport>> source) {
         loop.post(() -> latencies = source);
+    }
+
+    /**
+     * Adds the node's memory for partitions to its heartbeats. Both callbacks run on the session's loop and must not block.
+     *
+     * @param onRefused receives the bytes of growth that the controller has refused because of this limit
+     */
+    public void reportPartitionLimit(LongSupplier limitBytes, LongConsumer onRefused) {
+        loop.post(() -> {
+            partitionLimit = () -> OptionalLong.of(limitBytes.getAsLong());
+            onPartitionsRefused = onRefused;
+        });
     }
 
     /** Completes when the node is registered and its epoch durable; fails with a {@link MetadataRejection}. */
@@ -197,7 +214,7 @@ public final class BrokerSession implements AutoCloseable {
             store(store.brokerEpoch());
         } else if (action instanceof SendHeartbeat send) {
             var unused = voters.heartbeat(
-                            send.to(), send.heartbeat().withMeasurements(owner.isDiskNearlyFull(), latencies.get()))
+                            send.to(), send.heartbeat().withMeasurements(owner.isDiskNearlyFull(), latencies.get()).withPartitionLimit(partitionLimit.get()))
                     .thenAccept(answer -> heard(send, answer));
         } else if (action instanceof WantMetadata want) {
             owner.metadataWanted(want.index());
@@ -256,6 +273,10 @@ public final class BrokerSession implements AutoCloseable {
     private void heard(SendHeartbeat send, VoterAnswer<HeartbeatReply> answer) {
         if (answer instanceof VoterAnswer.Given<HeartbeatReply> given) {
             post(core -> core.onHeartbeatAnswered(send.request(), given.value(), loop.nowNanos()));
+            long refusedBytes = given.value().refusedPartitionBytes();
+            if (refusedBytes > 0) {
+                loop.post(() -> onPartitionsRefused.accept(refusedBytes));
+            }
         } else if (answer instanceof VoterAnswer.Refused<HeartbeatReply> refused) {
             post(core -> core.onRefused(send.request(), refused.rejection().error(), refused.hint(), loop.nowNanos()));
         } else {

@@ -225,6 +225,10 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         loop.close();
     }
 
+    private boolean mayLoad() {
+        return memory.mayLoad(shards.values().stream().mapToLong(shard -> shard.core.unloadedBytes(shard.log.startOffset())).sum());
+    }
+
     // ---- timers
 
     private void endTurn() {
@@ -306,7 +310,9 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
                 @Override
                 public void onBatches(ByteBuffer run, Runnable done) {
                     post(load, () -> {
-                        if (core().loaded(epoch, run)) {
+                        if (!mayLoad()) { // The node is told, and shuts down.
+                            endLoading();
+                        } else if (core().loaded(epoch, run)) {
                             done.run();
                         } else if (core.epoch() == epoch) {
                             endLoading();

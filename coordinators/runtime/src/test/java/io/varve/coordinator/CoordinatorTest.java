@@ -85,6 +85,27 @@ class CoordinatorTest {
     }
 
     @Test
+    void shouldStopLoadingAndReportWhenTheHeapCannotHoldTheState() {
+        put("a", "1");
+        commit();
+        coordinator.onHosting(4, 3);
+        List<Long> reports = new ArrayList<>();
+        pool.limitLoading(5000, reports::add);
+        StateMemory.Account others = pool.open(StateShare.PARTITIONS, "orders");
+
+        others.set(4000);
+        lead(2);
+        assertThat(committed()).as("the reserve does not count").hasSize(1);
+        assertThat(pool.storedBytes()).isEqualTo(5000);
+
+        others.set(6000);
+        lead(3);
+        assertThat(reports).containsExactly(6000L);
+        assertFailed(put("b", "2"), ERROR_REASON_COORDINATOR_LOAD_IN_PROGRESS);
+        assertThat(log.openLoads).isZero();
+    }
+
+    @Test
     void shouldReserveMemoryForTheShardsThatAFailoverCanBring() {
         coordinator.onHosting(2, 3);
         put("a", "1");

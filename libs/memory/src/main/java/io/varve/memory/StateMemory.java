@@ -44,6 +44,10 @@ public final class StateMemory {
     private final AtomicLongArray refusals = new AtomicLongArray(SHARES.length);
     private final Set<Account> accounts = new LinkedHashSet<>(); // guarded by itself
     private volatile LongConsumer reclaimer = bytes -> {}; // volatile: set at start-up, called by any thread
+    private final AtomicLong reservedBytes = new AtomicLong();
+    private volatile LoadLimit loadLimit = new LoadLimit(Long.MAX_VALUE, bytes -> {}); // volatile: as above
+
+    private record LoadLimit(long ceilingBytes, LongConsumer onExceeded) {}
 
     public StateMemory(long limitBytes) {
         this.limitBytes = limitBytes;
@@ -72,6 +76,39 @@ public final class StateMemory {
     /** What each share may hold, whatever the others hold. */
     public long guaranteedBytes() {
         return guaranteedBytes;
+    }
+
+    /** Notes that this much more of what is charged is only reserved, and takes no heap yet. */
+    public void addReserved(long bytes) {
+        reservedBytes.addAndGet(bytes);
+    }
+
+    /** What is charged, less what is only reserved and the producers that can be evicted. */
+    public long storedBytes() {
+        return usedBytes() - reservedBytes.get() - Math.max(0, usedBytes(StateShare.PRODUCERS) - guaranteedBytes);
+    }
+
+    /**
+     * Sets the most {@link #storedBytes} that the heap can hold, which is more than the pool.
+     *
+     * @param onExceeded receives an estimate of all stored state when {@link #mayLoad} fails
+     */
+    public void limitLoading(long ceilingBytes, LongConsumer onExceeded) {
+        loadLimit = new LoadLimit(ceilingBytes, onExceeded);
+    }
+
+    /**
+     * Returns whether the heap can hold more of the state that the caller is loading.
+     *
+     * @param remainingBytes an estimate of what is not loaded yet, for the report
+     */
+    public boolean mayLoad(long remainingBytes) {
+        long stored = storedBytes();
+        LoadLimit limit = loadLimit;
+        if (stored > limit.ceilingBytes()) {
+            limit.onExceeded().accept(stored + remainingBytes);
+        }
+        return stored <= limit.ceilingBytes();
     }
 
     /** The size of the pool. */

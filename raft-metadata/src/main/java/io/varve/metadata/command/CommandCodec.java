@@ -45,6 +45,7 @@ public final class CommandCodec {
                 .setControllerEpoch(command.controllerEpoch())
                 .setNowMs(command.nowMillis())
                 .setPrincipal(command.principal())
+                .setValidateOnly(command.validateOnly())
                 .setPayload(payload(BodyCodec.encode(command.body())));
         command.requestId().ifPresent(id -> out.setRequestId(RecordCodec.request(id)));
         return out.build().toByteArray();
@@ -70,7 +71,7 @@ public final class CommandCodec {
                     in.hasRequestId() ? Optional.of(RecordCodec.request(in.getRequestId())) : Optional.empty(),
                     in.getNowMs(),
                     in.getPrincipal(),
-                    BodyCodec.decode(in.getType(), in.getPayload())));
+                    BodyCodec.decode(in.getType(), in.getPayload()), in.getValidateOnly()));
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             return new Decoded.Malformed(String.valueOf(e.getMessage()));
         }

@@ -12,9 +12,14 @@ import java.util.Optional;
  * @param requestId for commands that must not be executed twice
  * @param nowMillis wall clock of the submitter, for people only
  * @param principal who asked; empty for the cluster itself
+ * @param validateOnly whether only the result is wanted, and nothing is to change
  */
 public record MetadataCommand(
-        long controllerEpoch, Optional<RequestId> requestId, long nowMillis, String principal, CommandBody body) {
+        long controllerEpoch, Optional<RequestId> requestId, long nowMillis, String principal, CommandBody body, boolean validateOnly) {
+
+    public MetadataCommand(long controllerEpoch, Optional<RequestId> requestId, long nowMillis, String principal, CommandBody body) {
+        this(controllerEpoch, requestId, nowMillis, principal, body, false);
+    }
 
     public static final long UNFENCED = 0;
 
@@ -29,15 +34,20 @@ public record MetadataCommand(
         return new MetadataCommand(controllerEpoch, Optional.empty(), 0, "", body);
     }
 
+    /** Returns a command that the controller answers without submitting it. A release below feature level 9 would execute it. */
+    public static MetadataCommand validation(CommandBody body) {
+        return new MetadataCommand(UNFENCED, Optional.empty(), 0, "", body, true);
+    }
+
     public MetadataCommand once(RequestId id) {
-        return new MetadataCommand(controllerEpoch, Optional.of(id), nowMillis, principal, body);
+        return new MetadataCommand(controllerEpoch, Optional.of(id), nowMillis, principal, body, validateOnly);
     }
 
     public MetadataCommand by(String who) {
-        return new MetadataCommand(controllerEpoch, requestId, nowMillis, who, body);
+        return new MetadataCommand(controllerEpoch, requestId, nowMillis, who, body, validateOnly);
     }
 
     public MetadataCommand at(long wallMillis) {
-        return new MetadataCommand(controllerEpoch, requestId, wallMillis, principal, body);
+        return new MetadataCommand(controllerEpoch, requestId, wallMillis, principal, body, validateOnly);
     }
 }

@@ -73,6 +73,7 @@ public final class ControllerCore {
     private final FencingPolicy liveness;
     private final FailureProbe dialling;
     private final ShutdownWatch shutdown = new ShutdownWatch();
+    private final PartitionCapacity capacity = new PartitionCapacity();
     private final BalancedRecovery recovery;
     private final LeaderBalance balance;
     private final SlowNodePolicy slowNodes;
@@ -122,15 +123,18 @@ public final class ControllerCore {
 
     /** Somebody's operation under way; forgotten when leadership is lost. */
     private final class Pending implements Completion {
+        private final CommandBody body;
         private final Completion completion;
 
-        Pending(Completion completion) {
+        Pending(CommandBody body, Completion completion) {
+            this.body = body;
             this.completion = completion;
         }
 
         @Override
         public void applied(ApplyReply reply) {
             if (pending.remove(this)) {
+                capacity.ended(body);
                 completion.applied(reply);
             }
         }
@@ -138,6 +142,7 @@ public final class ControllerCore {
         @Override
         public void failed(MetadataRejection rejection) {
             if (pending.remove(this)) {
+                capacity.ended(body);
                 completion.failed(rejection);
             }
         }
@@ -213,6 +218,7 @@ public final class ControllerCore {
         balancing = false;
         fencedIndex.clear();
         dialling.clear();
+        capacity.renounce();
         shutdown.clear();
         recovery.clear();
         balance.clear();
@@ -230,14 +236,17 @@ public final class ControllerCore {
             completion.failed(notActive());
             return;
         }
-        var tooNew = tooNew(command.body());
-        if (tooNew.isPresent()) {
-            completion.failed(new MetadataRejection(tooNew.get(), Outcome.OUTCOME_NOT_APPLIED));
-            return;
+        var now = image.get();
+        var refusal = tooNew(command.body()).or(() -> capacity.admit(now, command));
+        if (refusal.isPresent()) {
+            completion.failed(new MetadataRejection(refusal.get(), Outcome.OUTCOME_NOT_APPLIED));
+        } else if (command.validateOnly()) {
+            completion.applied(new ApplyReply(now.index(), now.term(), TopicRequests.dryRun(now, command.body())));
+        } else {
+            var one = new Pending(command.body(), completion);
+            pending.add(one);
+            port.submit(onceOnly(command), one);
         }
-        var one = new Pending(completion);
-        pending.add(one);
-        port.submit(onceOnly(command), one);
     }
 
     private Optional<MetadataError> tooNew(CommandBody body) {
@@ -302,8 +311,8 @@ public final class ControllerCore {
             fencedIndex.put(ref, now.index());
         }
         boolean mayStop = heartbeat.wantShutdown() && liveness.shuttingDown() && shutdown.mayStop(now, ref);
-        return new HeartbeatAnswer.Accepted(new HeartbeatReply(
-                activeTerm, broker.fenced(), mayStop, Math.max(begunIndex, fencedIndex.getOrDefault(ref, 0L))));
+        long wantedIndex = Math.max(begunIndex, fencedIndex.getOrDefault(ref, 0L));
+        return new HeartbeatAnswer.Accepted(new HeartbeatReply(activeTerm, broker.fenced(), mayStop, wantedIndex, capacity.heard(heartbeat)));
     }
 
     private void unfence(BrokerImage broker, BrokerRef ref) {

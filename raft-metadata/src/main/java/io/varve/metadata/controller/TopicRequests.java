@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.controller;
 
+import io.varve.metadata.machine.Applied;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.CreateTopics;
@@ -47,10 +48,13 @@ public final class TopicRequests {
 
     /** What a command would answer now, without doing it. */
     public static CommandResult dryRun(MetadataImage image, CommandBody body) {
-        var context = new ApplyContext(image.index() + 1, image.term());
-        return new MetadataMachine()
-                .apply(image, context, MetadataCommand.unfenced(body))
-                .result();
+        return apply(image, MetadataCommand.unfenced(body)).result();
+    }
+
+    /** Applies a command to a copy of the image, also one that is only to be validated. */
+    static Applied apply(MetadataImage image, MetadataCommand command) {
+        var executed = new MetadataCommand(MetadataCommand.UNFENCED, command.requestId(), 0, command.principal(), command.body());
+        return new MetadataMachine().apply(image, new ApplyContext(image.index() + 1, image.term()), executed);
     }
 
     /**

@@ -109,6 +109,9 @@ public final class MetadataMachine {
         if (violation.isPresent()) {
             throw new IllegalStateException(violation.get());
         }
+        if (command.validateOnly()) {
+            return unchanged(image, context, result);
+        }
         if (!draft.isEmpty() && command.requestId().isPresent()) {
             draft.emit(new RequestRecord(command.requestId().get(), context.index(), result));
         }

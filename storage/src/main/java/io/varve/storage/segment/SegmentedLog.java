@@ -185,6 +185,11 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
+    public int segmentCount() {
+        return state.segments().all().size();
+    }
+
+    @Override
     public List<EpochEntry> epochChain() {
         return state.chain().entries();
     }

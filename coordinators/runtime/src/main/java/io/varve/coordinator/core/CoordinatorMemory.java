@@ -102,7 +102,20 @@ public final class CoordinatorMemory {
             charge(shard.account(), bytes);
             sum += bytes;
         }
-        charge(reserve, withReserve(sum) - sum);
+        long reserved = withReserve(sum) - sum;
+        if (reserved != reserve.heldBytes()) {
+            // In this order, another thread never takes a reserve for stored state.
+            long growth = reserved - reserve.heldBytes();
+            pool.addReserved(Math.max(0, growth));
+            reserve.set(reserved);
+            pool.addReserved(Math.min(0, growth));
+        }
+    }
+
+    /** See {@link StateMemory#mayLoad}. */
+    public boolean mayLoad(long remainingBytes) {
+        update();
+        return pool.mayLoad(remainingBytes);
     }
 
     private static void charge(StateMemory.Account account, long bytes) {

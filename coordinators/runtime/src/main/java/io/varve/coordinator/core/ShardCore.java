@@ -89,6 +89,12 @@ public final class ShardCore<M extends StateMachine> {
         return machine == null ? 0 : machine.heapBytes();
     }
 
+    /** Extrapolates the heap that the rest of a running load will take. */
+    public long unloadedBytes(long startOffset) {
+        boolean hasProgress = role == Role.LOADING && committedOffset > startOffset;
+        return hasProgress ? (long) ((double) heapBytes() * (loadEndOffset - committedOffset) / (committedOffset - startOffset)) : 0;
+    }
+
     // ---- the log
 
     /** Starts a leadership by loading all records below the log end offset, which are committed or will be (P17). */
