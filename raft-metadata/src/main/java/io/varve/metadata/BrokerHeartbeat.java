@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata;
 
-import java.util.OptionalLong;
 import io.varve.metadata.command.BrokerRef;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * A sign of life. *Immutable.*
@@ -32,7 +32,15 @@ public record BrokerHeartbeat(
             boolean wantShutdown,
             boolean directoryFailed,
             boolean diskNearlyFull) {
-        this(broker, appliedIndex, wantFence, wantShutdown, directoryFailed, diskNearlyFull, Optional.empty(), OptionalLong.empty());
+        this(
+                broker,
+                appliedIndex,
+                wantFence,
+                wantShutdown,
+                directoryFailed,
+                diskNearlyFull,
+                Optional.empty(),
+                OptionalLong.empty());
     }
 
     public BrokerHeartbeat(BrokerRef broker, long appliedIndex, boolean wantFence, boolean wantShutdown) {
@@ -41,10 +49,18 @@ public record BrokerHeartbeat(
 
     public BrokerHeartbeat withMeasurements(boolean isNearlyFull, Optional<LatencyReport> measured) {
         return new BrokerHeartbeat(
-                broker, appliedIndex, wantFence, wantShutdown, directoryFailed, isNearlyFull, measured, partitionLimitBytes);
+                broker,
+                appliedIndex,
+                wantFence,
+                wantShutdown,
+                directoryFailed,
+                isNearlyFull,
+                measured,
+                partitionLimitBytes);
     }
 
     public BrokerHeartbeat withPartitionLimit(OptionalLong bytes) {
-        return new BrokerHeartbeat(broker, appliedIndex, wantFence, wantShutdown, directoryFailed, diskNearlyFull, latencies, bytes);
+        return new BrokerHeartbeat(
+                broker, appliedIndex, wantFence, wantShutdown, directoryFailed, diskNearlyFull, latencies, bytes);
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata;
 
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.AddMqttRoute;
@@ -26,6 +25,7 @@ import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.PartitionResult;
 import io.varve.metadata.image.CommandResult.ProducerIds;
 import io.varve.metadata.image.CommandResult.TopicResult;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.RequestId;
@@ -156,9 +156,7 @@ public final class Controller {
                     new MetadataRejection(TopicRequests.unknown(name), Outcome.OUTCOME_NOT_APPLIED));
         }
         var wanted = body.apply(topic.get().id());
-        var result = dry
-                ? validate(wanted)
-                : execute(once(wanted));
+        var result = dry ? validate(wanted) : execute(once(wanted));
         return result.thenApply(r -> topics(r).get(0));
     }
 
@@ -167,7 +165,8 @@ public final class Controller {
         var now = image.get();
         return now.featureLevel() >= FeatureRange.MEMORY_BOUNDS && !(body instanceof AlterConfigs)
                 ? execute(MetadataCommand.validation(body))
-                : CompletableFuture.completedFuture(TopicRequests.dryRun(now, body)).thenApply(Controller::unlessRefused);
+                : CompletableFuture.completedFuture(TopicRequests.dryRun(now, body))
+                        .thenApply(Controller::unlessRefused);
     }
 
     /** A block of producer ids that nobody else gets. */

@@ -10,7 +10,8 @@ package io.varve.metadata;
  *     not applied it yet may act on a leadership that is over, and this is no answer that it may go on (P32)
  * @param refusedPartitionBytes the largest growth that the node's limit for partitions has refused since its previous heartbeat, or 0
  */
-public record HeartbeatReply(long controllerEpoch, boolean fenced, boolean mayStop, long fencedIndex, long refusedPartitionBytes) {
+public record HeartbeatReply(
+        long controllerEpoch, boolean fenced, boolean mayStop, long fencedIndex, long refusedPartitionBytes) {
 
     public HeartbeatReply(long controllerEpoch, boolean fenced, boolean mayStop, long fencedIndex) {
         this(controllerEpoch, fenced, mayStop, fencedIndex, 0);

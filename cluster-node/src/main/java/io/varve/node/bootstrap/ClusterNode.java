@@ -17,6 +17,7 @@ import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.metrics.PartitionMetrics;
 import io.varve.node.metrics.PushMetrics;
 import io.varve.node.metrics.ReplicationMetrics;
+import io.varve.node.metrics.ScrapedPartitions;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.TaskHealth;
 import io.varve.proto.Release;
@@ -239,13 +240,16 @@ public final class ClusterNode implements AutoCloseable {
     }
 
     private void bindMetrics() {
-        var perPartition = new PartitionMetrics(partitions.partitions().table());
+        var scraped = new ScrapedPartitions(
+                partitions.partitions().table(), base.threads().stateMemory());
+        var perPartition = new PartitionMetrics(partitions.partitions().table(), scraped);
         perPartition.bindCounts(metrics.registry());
         metrics.collect(perPartition);
         var replication = new ReplicationMetrics(
                 config.identity().id(),
                 base.metadata().source()::image,
                 partitions.partitions(),
+                scraped,
                 base.controller()::isActive);
         replication.bindCounts(metrics.registry());
         metrics.collect(replication);
@@ -286,7 +290,8 @@ public final class ClusterNode implements AutoCloseable {
     }
 
     private void stateTooLarge(long storedBytes) {
-        fail(StoredStateCheck.failure(config.identity().id(), storedBytes, Runtime.getRuntime().maxMemory()));
+        fail(StoredStateCheck.failure(
+                config.identity().id(), storedBytes, Runtime.getRuntime().maxMemory()));
     }
 
     private void metadataLost(Throwable cause) {

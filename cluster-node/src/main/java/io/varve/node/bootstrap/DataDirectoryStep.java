@@ -51,7 +51,8 @@ final class DataDirectoryStep implements NodeStep {
             Identities.requireCluster(path, identity, config.cluster().clusterId());
             Path logs = path.resolve("logs");
             long replicas = files.isDirectory(logs) ? files.list(logs).size() : 0;
-            StoredStateCheck.require(config.identity().id(), replicas * (PartitionCosts.REPLICA_BYTES + PartitionCosts.PARTITION_BYTES));
+            StoredStateCheck.require(
+                    config.identity().id(), replicas * (PartitionCosts.REPLICA_BYTES + PartitionCosts.PARTITION_BYTES));
             epochs = new BrokerEpochs(files, path, identity.directoryId());
             // Before any log is opened for writing (P29). A process that fails to get the lock took nothing away: the
             // one that has it took it long ago.

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.memory.StateMemory;
-import io.varve.node.partition.PartitionMemory;
 import io.varve.broker.coordinator.InternalTopic;
+import io.varve.memory.StateMemory;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.ResignLeadership;
 import io.varve.metadata.image.MetadataImage;
@@ -11,6 +10,7 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.control.ReplicaGrpcService;
 import io.varve.node.partition.DamagedReplicas;
 import io.varve.node.partition.NodePartitions;
+import io.varve.node.partition.PartitionMemory;
 import io.varve.node.partition.ReplicaReports;
 import io.varve.node.partition.Resignations;
 import io.varve.node.registration.BrokerSession;
@@ -150,7 +150,8 @@ final class PartitionsStep implements NodeStep {
         update.run();
         StoredStateCheck.require(nodeId, pool.storedBytes());
         var unused = base.threads().timer().every("charging partitions", PartitionMemory.INTERVAL, update::run);
-        session.reportPartitionLimit(memory::limitBytes, bytes -> base.threads().timer().execute(() -> memory.refused(bytes)));
+        session.reportPartitionLimit(
+                memory::limitBytes, bytes -> base.threads().timer().execute(() -> memory.refused(bytes)));
     }
 
     MetadataImage image() {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.control;
 
-import java.util.OptionalLong;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.BrokerHeartbeat;
@@ -27,6 +26,7 @@ import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
 
 /** The messages of {@code controller_service.proto} from and to what they say. */
@@ -114,7 +114,9 @@ final class ControlMessages {
                 request.getDirectoryFailed(),
                 request.getDiskNearlyFull(),
                 request.hasLatencies() ? Optional.of(latencies(request.getLatencies())) : Optional.empty(),
- request.hasPartitionLimitBytes() ? OptionalLong.of(request.getPartitionLimitBytes()) : OptionalLong.empty());
+                request.hasPartitionLimitBytes()
+                        ? OptionalLong.of(request.getPartitionLimitBytes())
+                        : OptionalLong.empty());
     }
 
     private static NodeLatencies latencies(LatencyReport report) {
@@ -154,7 +156,8 @@ final class ControlMessages {
                         .setControllerEpoch(reply.controllerEpoch())
                         .setFenced(reply.fenced())
                         .setMayStop(reply.mayStop())
-                        .setFencedIndex(reply.fencedIndex()).setRefusedPartitionBytes(reply.refusedPartitionBytes()))
+                        .setFencedIndex(reply.fencedIndex())
+                        .setRefusedPartitionBytes(reply.refusedPartitionBytes()))
                 .build();
     }
 
@@ -162,8 +165,12 @@ final class ControlMessages {
         return switch (response.getOutcomeCase()) {
             case ACCEPTED -> {
                 HeartbeatAccepted a = response.getAccepted();
-                yield new VoterAnswer.Given<>(
-                        new HeartbeatReply(a.getControllerEpoch(), a.getFenced(), a.getMayStop(), a.getFencedIndex(), a.getRefusedPartitionBytes()));
+                yield new VoterAnswer.Given<>(new HeartbeatReply(
+                        a.getControllerEpoch(),
+                        a.getFenced(),
+                        a.getMayStop(),
+                        a.getFencedIndex(),
+                        a.getRefusedPartitionBytes()));
             }
             case REFUSED -> refusal(response.getRefused());
             case OUTCOME_NOT_SET -> new VoterAnswer.Unreachable<>(true, "its response was empty");

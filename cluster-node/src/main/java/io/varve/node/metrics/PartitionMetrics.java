@@ -69,8 +69,10 @@ public final class PartitionMetrics implements MultiCollector {
                     Row::oldestTransactionSeconds));
 
     private final PartitionTable table;
+    private final ScrapedPartitions scraped;
 
-    public PartitionMetrics(PartitionTable table) {
+    public PartitionMetrics(PartitionTable table, ScrapedPartitions scraped) {
+        this.scraped = scraped;
         this.table = table;
     }
 
@@ -95,7 +97,7 @@ public final class PartitionMetrics implements MultiCollector {
     /** Each of one moment. */
     private Map<Labels, Row> rows() {
         Map<Labels, Row> rows = new HashMap<>();
-        for (HostedPartition hosted : table.all()) {
+        for (HostedPartition hosted : scraped.all()) {
             if (table.isNewest(hosted)) {
                 Labels labels = Labels.of("topic", hosted.topic(), "partition", Integer.toString(hosted.number()));
                 Partition partition = hosted.partition();

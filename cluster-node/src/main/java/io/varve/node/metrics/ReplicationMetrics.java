@@ -42,11 +42,17 @@ public final class ReplicationMetrics implements MultiCollector {
     private final int nodeId;
     private final Supplier<MetadataImage> image;
     private final NodePartitions partitions;
+    private final ScrapedPartitions scraped;
     private final BooleanSupplier controls;
 
     /** @param controls whether this node is the active controller */
     public ReplicationMetrics(
-            int nodeId, Supplier<MetadataImage> image, NodePartitions partitions, BooleanSupplier controls) {
+            int nodeId,
+            Supplier<MetadataImage> image,
+            NodePartitions partitions,
+            ScrapedPartitions scraped,
+            BooleanSupplier controls) {
+        this.scraped = scraped;
         this.nodeId = nodeId;
         this.image = image;
         this.partitions = partitions;
@@ -178,7 +184,7 @@ public final class ReplicationMetrics implements MultiCollector {
     /** Every loop is asked for what it leads, all at once. */
     private List<Seen> seen() {
         List<CompletableFuture<Seen>> asked = new ArrayList<>();
-        for (HostedPartition hosted : partitions.table().all()) {
+        for (HostedPartition hosted : scraped.all()) {
             if (hosted.partition().status().state() == Role.LEADING
                     && partitions.table().isNewest(hosted)) {
                 asked.add(hosted.partition().view().thenApply(view -> new Seen(hosted, view)));

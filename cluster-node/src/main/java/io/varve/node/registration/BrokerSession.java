@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.registration;
 
-import java.util.function.LongSupplier;
-import java.util.function.LongConsumer;
-import java.util.OptionalLong;
 import io.varve.loop.Loop;
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.HeartbeatReply;
@@ -41,8 +38,11 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -214,7 +214,10 @@ public final class BrokerSession implements AutoCloseable {
             store(store.brokerEpoch());
         } else if (action instanceof SendHeartbeat send) {
             var unused = voters.heartbeat(
-                            send.to(), send.heartbeat().withMeasurements(owner.isDiskNearlyFull(), latencies.get()).withPartitionLimit(partitionLimit.get()))
+                            send.to(),
+                            send.heartbeat()
+                                    .withMeasurements(owner.isDiskNearlyFull(), latencies.get())
+                                    .withPartitionLimit(partitionLimit.get()))
                     .thenAccept(answer -> heard(send, answer));
         } else if (action instanceof WantMetadata want) {
             owner.metadataWanted(want.index());

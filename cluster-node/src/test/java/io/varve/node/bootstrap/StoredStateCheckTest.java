@@ -11,7 +11,8 @@ class StoredStateCheckTest {
     void shouldEndTheStartOnlyAboveTheCeiling() throws StartFailure {
         StoredStateCheck.require(1, StoredStateCheck.ceilingBytes());
 
-        assertThatThrownBy(() -> StoredStateCheck.require(1, StoredStateCheck.ceilingBytes() + 1)).isInstanceOf(StartFailure.class);
+        assertThatThrownBy(() -> StoredStateCheck.require(1, StoredStateCheck.ceilingBytes() + 1))
+                .isInstanceOf(StartFailure.class);
     }
 
     @Test

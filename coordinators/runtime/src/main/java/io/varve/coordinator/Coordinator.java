@@ -226,7 +226,9 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
     }
 
     private boolean mayLoad() {
-        return memory.mayLoad(shards.values().stream().mapToLong(shard -> shard.core.unloadedBytes(shard.log.startOffset())).sum());
+        return memory.mayLoad(shards.values().stream()
+                .mapToLong(shard -> shard.core.unloadedBytes(shard.log.startOffset()))
+                .sum());
     }
 
     // ---- timers

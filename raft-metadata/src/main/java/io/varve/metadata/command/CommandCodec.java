@@ -71,7 +71,8 @@ public final class CommandCodec {
                     in.hasRequestId() ? Optional.of(RecordCodec.request(in.getRequestId())) : Optional.empty(),
                     in.getNowMs(),
                     in.getPrincipal(),
-                    BodyCodec.decode(in.getType(), in.getPayload()), in.getValidateOnly()));
+                    BodyCodec.decode(in.getType(), in.getPayload()),
+                    in.getValidateOnly()));
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             return new Decoded.Malformed(String.valueOf(e.getMessage()));
         }

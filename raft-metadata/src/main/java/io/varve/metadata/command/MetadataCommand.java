@@ -15,9 +15,15 @@ import java.util.Optional;
  * @param validateOnly whether only the result is wanted, and nothing is to change
  */
 public record MetadataCommand(
-        long controllerEpoch, Optional<RequestId> requestId, long nowMillis, String principal, CommandBody body, boolean validateOnly) {
+        long controllerEpoch,
+        Optional<RequestId> requestId,
+        long nowMillis,
+        String principal,
+        CommandBody body,
+        boolean validateOnly) {
 
-    public MetadataCommand(long controllerEpoch, Optional<RequestId> requestId, long nowMillis, String principal, CommandBody body) {
+    public MetadataCommand(
+            long controllerEpoch, Optional<RequestId> requestId, long nowMillis, String principal, CommandBody body) {
         this(controllerEpoch, requestId, nowMillis, principal, body, false);
     }
 

@@ -312,7 +312,8 @@ public final class ControllerCore {
         }
         boolean mayStop = heartbeat.wantShutdown() && liveness.shuttingDown() && shutdown.mayStop(now, ref);
         long wantedIndex = Math.max(begunIndex, fencedIndex.getOrDefault(ref, 0L));
-        return new HeartbeatAnswer.Accepted(new HeartbeatReply(activeTerm, broker.fenced(), mayStop, wantedIndex, capacity.heard(heartbeat)));
+        return new HeartbeatAnswer.Accepted(
+                new HeartbeatReply(activeTerm, broker.fenced(), mayStop, wantedIndex, capacity.heard(heartbeat)));
     }
 
     private void unfence(BrokerImage broker, BrokerRef ref) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.controller;
 
-import io.varve.metadata.image.TopicsImage;
 import static io.varve.metadata.topic.PartitionCosts.PARTITION_BYTES;
 import static io.varve.metadata.topic.PartitionCosts.REPLICA_BYTES;
 import static io.varve.metadata.topic.PartitionCosts.TOPIC_BYTES;
@@ -22,6 +21,7 @@ import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.image.TopicsImage;
 import io.varve.metadata.topic.TopicLimits;
 import io.varve.proto.v1.ErrorReason;
 import java.util.HashMap;
@@ -112,7 +112,9 @@ final class PartitionCapacity {
     private static boolean canAddReplicas(CommandBody body) {
         return body instanceof CreateTopics create
                 ? !create.topics().stream().allMatch(TopicToCreate::internal)
-                : body instanceof CreatePartitions || body instanceof AlterReassignments || body instanceof CreateDefaultMqttRoute;
+                : body instanceof CreatePartitions
+                        || body instanceof AlterReassignments
+                        || body instanceof CreateDefaultMqttRoute;
     }
 
     private static long leastNewPartitions(MetadataImage image, CommandBody body) {
@@ -126,7 +128,8 @@ final class PartitionCapacity {
                 .sum();
     }
 
-    @SuppressWarnings("ReferenceEquality") // A burst of requests sees few images, and each count visits every partition.
+    @SuppressWarnings(
+            "ReferenceEquality") // A burst of requests sees few images, and each count visits every partition.
     private Cost held(MetadataImage image) {
         if (counted != image.topics()) {
             counted = image.topics();
@@ -148,10 +151,13 @@ final class PartitionCapacity {
             if (record instanceof TopicRecord topic && image.topic(topic.id()).isEmpty()) {
                 growth.metadataBytes += TOPIC_BYTES;
             } else if (record instanceof PartitionRecord changed) {
-                var before = image.partition(changed.topicId(), changed.partition().partition());
+                var before =
+                        image.partition(changed.topicId(), changed.partition().partition());
                 List<Integer> hosts = before.map(PartitionImage::replicas).orElse(List.of());
                 growth.metadataBytes += before.isEmpty() ? PARTITION_BYTES : 0;
-                changed.partition().replicas().stream().filter(node -> !hosts.contains(node)).forEach(growth::addReplica);
+                changed.partition().replicas().stream()
+                        .filter(node -> !hosts.contains(node))
+                        .forEach(growth::addReplica);
             }
         }
         return growth;
@@ -164,7 +170,8 @@ final class PartitionCapacity {
             int node = limit.getKey();
             long wanted = growth.onNode(node);
             // A node that is down cannot report a higher limit, and must not block the topics of other nodes.
-            boolean isAbsent = !growth.replicaBytes.containsKey(node) && image.broker(node).filter(BrokerImage::fenced).isPresent();
+            boolean isAbsent = !growth.replicaBytes.containsKey(node)
+                    && image.broker(node).filter(BrokerImage::fenced).isPresent();
             if (wanted > 0 && !isAbsent && held.onNode(node) + wanted > limit.getValue()) {
                 if (!validateOnly) {
                     refusedBytes.merge(node, wanted, Math::max);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.controller;
 
-import io.varve.metadata.machine.Applied;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.CreateTopics;
@@ -13,6 +12,7 @@ import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.TopicResult;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.machine.Applied;
 import io.varve.metadata.machine.ApplyContext;
 import io.varve.metadata.machine.MetadataMachine;
 import io.varve.metadata.topic.TopicNames;
@@ -53,7 +53,8 @@ public final class TopicRequests {
 
     /** Applies a command to a copy of the image, also one that is only to be validated. */
     static Applied apply(MetadataImage image, MetadataCommand command) {
-        var executed = new MetadataCommand(MetadataCommand.UNFENCED, command.requestId(), 0, command.principal(), command.body());
+        var executed = new MetadataCommand(
+                MetadataCommand.UNFENCED, command.requestId(), 0, command.principal(), command.body());
         return new MetadataMachine().apply(image, new ApplyContext(image.index() + 1, image.term()), executed);
     }
 

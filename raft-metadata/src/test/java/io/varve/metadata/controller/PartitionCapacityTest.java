@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.controller;
 
-import io.varve.metadata.image.FeatureRange;
 import static io.varve.metadata.topic.PartitionCosts.PARTITION_BYTES;
 import static io.varve.metadata.topic.PartitionCosts.REPLICA_BYTES;
 import static io.varve.metadata.topic.PartitionCosts.TOPIC_BYTES;
@@ -19,6 +18,7 @@ import io.varve.metadata.command.CommandBody.Placement;
 import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.CommandResult;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.machine.World;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Collections;
@@ -48,7 +48,8 @@ class PartitionCapacityTest extends ControllerOverLog {
         var rejection = (MetadataRejection) answers.get(1);
         assertThat(rejection.reason()).isEqualTo(ErrorReason.ERROR_REASON_POLICY_VIOLATION);
         assertThat(rejection.error().message()).contains("node 1's memory for partitions", "of " + LIMIT_BYTES);
-        assertThat(report(LIMIT_BYTES).refusedPartitionBytes()).isEqualTo(TOPIC_BYTES + 41 * (REPLICA_BYTES + PARTITION_BYTES));
+        assertThat(report(LIMIT_BYTES).refusedPartitionBytes())
+                .isEqualTo(TOPIC_BYTES + 41 * (REPLICA_BYTES + PARTITION_BYTES));
         assertThat(report(LIMIT_BYTES).refusedPartitionBytes()).isZero();
 
         assertThat(fits(create("b", 40, 1))).isTrue();
@@ -80,7 +81,8 @@ class PartitionCapacityTest extends ControllerOverLog {
         fits(create("b", 1, 2));
         report(0);
 
-        assertThat(fits(new CreatePartitions(World.uuid("a"), 100, new Placement(0, List.of(List.of(1)))))).isFalse();
+        assertThat(fits(new CreatePartitions(World.uuid("a"), 100, new Placement(0, List.of(List.of(1))))))
+                .isFalse();
         assertThat(fits(move("b", 1))).isFalse();
         assertThat(fits(move("a", 2))).isTrue();
     }
@@ -106,7 +108,8 @@ class PartitionCapacityTest extends ControllerOverLog {
     }
 
     private HeartbeatReply report(long limitBytes) {
-        return heartbeat(new BrokerHeartbeat(ref(1), image.index(), false, false).withPartitionLimit(OptionalLong.of(limitBytes)));
+        return heartbeat(new BrokerHeartbeat(ref(1), image.index(), false, false)
+                .withPartitionLimit(OptionalLong.of(limitBytes)));
     }
 
     private boolean fits(CommandBody body) {
@@ -120,7 +123,13 @@ class PartitionCapacityTest extends ControllerOverLog {
     }
 
     private static CommandBody create(String name, int partitions, int node) {
-        var spec = new NewTopicSpec(name, partitions, 1, new TreeMap<>(), Collections.nCopies(partitions, List.of(node)), name.startsWith("__"));
+        var spec = new NewTopicSpec(
+                name,
+                partitions,
+                1,
+                new TreeMap<>(),
+                Collections.nCopies(partitions, List.of(node)),
+                name.startsWith("__"));
         return TopicRequests.create(List.of(spec), () -> World.uuid(name), 0);
     }
 

@@ -92,7 +92,9 @@ public final class ShardCore<M extends StateMachine> {
     /** Extrapolates the heap that the rest of a running load will take. */
     public long unloadedBytes(long startOffset) {
         boolean hasProgress = role == Role.LOADING && committedOffset > startOffset;
-        return hasProgress ? (long) ((double) heapBytes() * (loadEndOffset - committedOffset) / (committedOffset - startOffset)) : 0;
+        return hasProgress
+                ? (long) ((double) heapBytes() * (loadEndOffset - committedOffset) / (committedOffset - startOffset))
+                : 0;
     }
 
     // ---- the log
