@@ -74,6 +74,8 @@ final class Monitor {
                     name(id),
                     second,
                     value(metrics, "jvm_buffer_memory_used_bytes{id=\"direct\"") / MIB);
+            charts.add(
+                    "estimated state in MiB", name(id), second, value(metrics, "varve_state_memory_used_bytes") / MIB);
             charts.add(THREADS.title(), name(id), second, value(metrics, "jvm_threads_live_threads"));
             charts.add(FILES.title(), name(id), second, value(metrics, "process_files_open_files"));
         }
@@ -145,12 +147,12 @@ final class Monitor {
         }
     }
 
-    /** Returns the number at the end of the first line with this prefix, or NaN. */
+    /** Returns the sum of the numbers that end the lines with this prefix, or NaN. */
     private static double value(String text, String prefix) {
         return text.lines()
                 .filter(line -> line.startsWith(prefix))
                 .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
-                .findFirst()
+                .reduce(Double::sum)
                 .orElse(Double.NaN);
     }
 

@@ -29,7 +29,8 @@ record SoakOptions(
             "offsets.retention.minutes", "5",
             "offsets.retention.check.interval.ms", "30s",
             "mqtt.max.session.expiry.ms", Long.toString(MqttLoad.SESSION_EXPIRY.toMillis()),
-            "state.memory.bytes", "3MiB");
+            "producer.min.idle.ms", "3m",
+            "state.memory.bytes", "2MiB");
 
     /** @throws IllegalArgumentException with a message for the user */
     static SoakOptions parse(String[] arguments) throws IOException {

@@ -2,7 +2,7 @@
 package io.varve.it.soak;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
 import io.varve.client.PartitionQuery;
 import io.varve.client.VarveClient;
 import io.varve.it.cluster.ClusterView;
@@ -54,8 +54,8 @@ public final class SoakRun {
 
     public static void main(String[] arguments) throws IOException {
         System.setProperty("java.awt.headless", "true");
-        if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof Logger root) {
-            root.setLevel(Level.OFF); // The clients would log every connection.
+        if (LoggerFactory.getILoggerFactory() instanceof LoggerContext logging) {
+            logging.getLoggerList().forEach(logger -> logger.setLevel(Level.OFF)); // The clients warn at every restart.
         }
         SoakOptions options;
         try {
