@@ -130,7 +130,7 @@ public final class SettingsHelp {
                             .toList()),
             new Section(
                     "Memory",
-                    List.of(of(SettingKeys.CHUNK_BUDGET), of(SettingKeys.READ_BUDGET), of(SettingKeys.TAIL_CACHE))),
+                    List.of(of(SettingKeys.STATE_MEMORY), of(SettingKeys.CHUNK_BUDGET), of(SettingKeys.READ_BUDGET), of(SettingKeys.TAIL_CACHE))),
             new Section(
                     "Threads",
                     List.of(

@@ -62,9 +62,9 @@ class NodeSettingsReferenceTest {
             | Path | A relative path starts at the working directory. `~` and `$VARIABLE` are expanded. |
             | List | A YAML list, or one string with commas between the elements, as in an environment variable. |
 
-            `chunk.budget.bytes`, `read.budget.bytes` and `tail.cache.bytes` together must fit into the JVM's direct memory
-            (`-XX:MaxDirectMemorySize`), and leave room for batches that wait for their segments: half of `tail.cache.bytes`, up to
-            256 MiB. The node logs a warning at start-up if they do not.
+            The memory settings follow [`VARVE_MEMORY`](../operations/sizing.md#memory) by default. The node logs a warning at start-up if
+            `chunk.budget.bytes`, `read.budget.bytes` and `tail.cache.bytes` leave too little direct memory for replication and for
+            batches that wait for their segments.
             """;
 
     private static final String LISTENERS = """

@@ -86,7 +86,11 @@ public final class ProducerMemory {
     /** Whether this client should wait for a new producer id, because it causes the turnover and its entries would take the headroom. */
     public boolean shouldWait(int client, long nowMillis) {
         makeRoom(nowMillis);
-        return freeBytes() < headroomBytes() / 8 * 7 && isCause(client, nowMillis);
+        boolean waits = freeBytes() < headroomBytes() / 8 * 7 && isCause(client, nowMillis);
+        if (waits) {
+            pool.countRefusal(SHARE);
+        }
+        return waits;
     }
 
     /** How many entries were evicted after the minimum idle time. */
