@@ -135,6 +135,10 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "stored state takes {{ humanizePercentage $value }} of state.memory.bytes on {{ $labels.instance }}; raise VARVE_MEMORY"}
+      - alert: VarveProducersEvictedEarly
+        expr: increase(varve_producer_evictions_total{kind="early"}[5m]) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} forgot producers before producer.min.idle.ms, so retries can be stored twice; raise VARVE_MEMORY"}
       - alert: VarveDiskSlow
         expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_flush_duration_seconds_bucket[5m]))) > 0.5
         for: 5m

@@ -100,15 +100,15 @@ public final class ConfigReader {
                 values.take(SettingKeys.COLD_READ_THREADS),
                 values.take(SettingKeys.PARTITION_LOOPS),
                 values.take(SettingKeys.NETWORK_THREADS));
-        long maxBatchBytes = values.take(SettingKeys.MAX_BATCH);
+        long maxBatchBytes = values.take(MemoryKeys.MAX_BATCH);
         long produceBytes = Math.max(MemoryPlan.CURRENT.produceBytes(), maxBatchBytes);
         var memory = new MemoryConfig(
-                values.take(SettingKeys.CHUNK_BUDGET.withFallback(produceBytes)),
-                values.take(SettingKeys.READ_BUDGET),
-                values.take(SettingKeys.TAIL_CACHE),
+                values.take(MemoryKeys.CHUNK_BUDGET.withFallback(produceBytes)),
+                values.take(MemoryKeys.READ_BUDGET),
+                values.take(MemoryKeys.TAIL_CACHE),
                 Math.toIntExact(maxBatchBytes),
-                values.take(SettingKeys.QUEUE_PENDING),
-                values.take(SettingKeys.STATE_MEMORY));
+                values.take(MemoryKeys.QUEUE_PENDING),
+                values.take(MemoryKeys.STATE_MEMORY));
         if (memory.maxBatchBytes() > memory.chunkBudgetBytes()) {
             values.problem(("max.batch.bytes (%d) must not be above chunk.budget.bytes (%d), because one batch must fit"
                             + " into that budget")
@@ -127,7 +127,7 @@ public final class ConfigReader {
                 millis(values, SettingKeys.RETENTION_CHECK),
                 millis(values, SettingKeys.FLUSH),
                 millis(values, SettingKeys.CHECKPOINT),
-                millis(values, SettingKeys.PRODUCER_MIN_IDLE),
+                millis(values, MemoryKeys.PRODUCER_MIN_IDLE),
                 new CompactionConfig(
                         millis(values, SettingKeys.COMPACTION_CHECK),
                         values.take(SettingKeys.COMPACTION_RATE),
@@ -278,6 +278,7 @@ public final class ConfigReader {
         Set<String> names = new TreeSet<>(ListenerSettings.NAMES);
         SettingKeys.ALL.forEach(key -> names.add(key.name()));
         topicDefaults.names().forEach(name -> names.add(TOPIC_DEFAULT + name));
+        MemoryKeys.ALL.forEach(key -> names.add(key.name()));
         MqttKeys.ALL.forEach(key -> names.add(key.name()));
         names.add(MqttKeys.ORIGINS);
         names.add(DIRECTORIES);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The scalar settings, except {@link MqttKeys}. Lists are read by {@link ListenerSettings} and {@link ConfigReader}. */
+/** The scalar settings, except {@link MemoryKeys} and {@link MqttKeys}. Lists are read by {@link ListenerSettings} and {@link ConfigReader}. */
 final class SettingKeys {
 
     private static final long MIB = 1L << 20;
@@ -185,8 +185,8 @@ final class SettingKeys {
                     256,
                     "threads",
                     "The number of threads that read records from disk when they are not in the tail cache. Raise it"
-                        + " when many consumers are far behind. Consumers have this many threads, and replication has"
-                        + " as many of its own.")
+                            + " when many consumers are far behind. Consumers have this many threads, and replication has"
+                            + " as many of its own.")
             .withDefaultNote("one per two cores, and at least 4");
     static final SettingKey<Integer> PARTITION_LOOPS = whole(
                     "partition.loops",
@@ -206,42 +206,6 @@ final class SettingKeys {
                     "The number of threads that serve connections and run the partition loops. The pool that"
                             + " handles admin requests is twice as large. Lower it when the node shares its machine.")
             .withDefaultNote("one per core");
-
-    static final SettingKey<Long> CHUNK_BUDGET = bytes(
-                    "chunk.budget.bytes",
-                    MemoryPlan.CURRENT.produceBytes(),
-                    MIB,
-                    64 * GIB,
-                    "The direct memory for batches that were received from producers and are not yet acknowledged."
-                            + " When it is used up, the node applies backpressure to producers. It must be at least"
-                            + " max.batch.bytes. Raise it for many producers that write at once.")
-            .withDefaultNote("5/32 of the direct memory, and at least max.batch.bytes");
-    static final SettingKey<Long> READ_BUDGET = bytes(
-                    "read.budget.bytes",
-                    MemoryPlan.CURRENT.readBytes(),
-                    MIB,
-                    64 * GIB,
-                    "The direct memory for batches that were read for consumers and are not yet sent. When it is"
-                            + " used up, further reads wait. Raise it for many consumers that read at once."
-                            + " While it is unused, a quarter of it caches file reads that consumers share.")
-            .withDefaultNote("5/32 of the direct memory");
-    static final SettingKey<Long> TAIL_CACHE = bytes(
-                    "tail.cache.bytes",
-                    MemoryPlan.CURRENT.tailBytes(),
-                    0,
-                    64 * GIB,
-                    "The direct memory that caches the newest batches of all partitions, so that consumers near"
-                            + " the end of a log are served without file reads. Raise it when consumers that lag only a"
-                            + " little miss the cache.")
-            .withDefaultNote("3/16 of the direct memory, and at most a quarter of the heap");
-    static final SettingKey<Long> MAX_BATCH = bytes(
-            "max.batch.bytes",
-            8 * MIB,
-            64 << 10,
-            64 * MIB,
-            "The size of the largest record batch that the node accepts, and the upper limit for a"
-                    + " topic's max.message.bytes. Raise it on every node before you raise max.message.bytes above"
-                    + " it.");
 
     static final SettingKey<Long> DISK_SOFT = bytes(
             "disk.watermark.soft.bytes",
@@ -399,14 +363,6 @@ final class SettingKeys {
             "How often the coordinator deletes expired committed offsets and the empty groups that they"
                     + " leave. Lower it to remove them sooner.");
 
-    static final SettingKey<Integer> PRODUCER_MIN_IDLE = millis(
-            "producer.min.idle.ms",
-            900_000,
-            1000,
-            604_800_000,
-            "How long a partition remembers an idle producer when the node is short of memory. A later retry can be"
-                    + " stored twice, so keep it above your producers' delivery timeout, and equal on all nodes.");
-
     static final SettingKey<Integer> TRANSACTION_MAX_TIMEOUT = millis(
             "transaction.max.timeout.ms",
             3_600_000,
@@ -414,25 +370,6 @@ final class SettingKeys {
             86_400_000,
             "The longest transaction timeout that a producer may ask for. An abandoned transaction blocks"
                     + " read_committed consumers of its partitions until its timeout. Use the same value on all nodes.");
-
-    static final SettingKey<Long> QUEUE_PENDING = bytes(
-                    "queue.pending.bytes",
-                    Math.min(64 * GIB, Runtime.getRuntime().maxMemory() / 8),
-                    MIB,
-                    64 * GIB,
-                    "The heap for the unfinished records of all queues, in the partitions that this node leads. A"
-                            + " record that is delayed or waits for its key takes about 150 bytes. When it is used up,"
-                            + " queues with many such records stop reading. Raise it together with the heap.")
-            .withDefaultNote("an eighth of the heap");
-    static final SettingKey<Long> STATE_MEMORY = bytes(
-                    "state.memory.bytes",
-                    MemoryPlan.CURRENT.stateBytes(),
-                    64 << 10,
-                    1024 * GIB,
-                    "The heap for stored state: partitions, producers, groups, transactional ids, queues and MQTT"
-                            + " sessions. When it is used up, the node refuses new state. Give the node more memory"
-                            + " instead of raising it.")
-            .withDefaultNote("seven eighths of the heap less 48 MiB");
 
     static final List<SettingKey<?>> ALL = List.of(
             NODE_ID,
@@ -457,10 +394,6 @@ final class SettingKeys {
             COLD_READ_THREADS,
             PARTITION_LOOPS,
             NETWORK_THREADS,
-            CHUNK_BUDGET,
-            READ_BUDGET,
-            TAIL_CACHE,
-            MAX_BATCH,
             DISK_SOFT,
             DISK_HARD,
             DISK_CHECK,
@@ -481,10 +414,7 @@ final class SettingKeys {
             GROUP_MEMBERS,
             OFFSETS_RETENTION,
             OFFSETS_CHECK,
-            PRODUCER_MIN_IDLE,
-            TRANSACTION_MAX_TIMEOUT,
-            STATE_MEMORY,
-            QUEUE_PENDING);
+            TRANSACTION_MAX_TIMEOUT);
 
     private SettingKeys() {}
 

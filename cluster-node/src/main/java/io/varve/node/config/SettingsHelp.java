@@ -105,7 +105,7 @@ public final class SettingsHelp {
                             of(SettingKeys.ADMIN_FILE),
                             of(SettingKeys.HTTP_TOKEN_FILE))),
             new Section(
-                    "Topics", List.of(TOPIC_DEFAULTS, of(SettingKeys.AUTO_CREATE_TOPICS), of(SettingKeys.MAX_BATCH))),
+                    "Topics", List.of(TOPIC_DEFAULTS, of(SettingKeys.AUTO_CREATE_TOPICS), of(MemoryKeys.MAX_BATCH))),
             new Section(
                     "Retention and compaction",
                     List.of(
@@ -121,16 +121,20 @@ public final class SettingsHelp {
                             of(SettingKeys.GROUP_MEMBERS),
                             of(SettingKeys.OFFSETS_RETENTION),
                             of(SettingKeys.OFFSETS_CHECK))),
-            new Section("Producers", List.of(of(SettingKeys.PRODUCER_MIN_IDLE))),
+            new Section("Producers", List.of(of(MemoryKeys.PRODUCER_MIN_IDLE))),
             new Section("Transactions", List.of(of(SettingKeys.TRANSACTION_MAX_TIMEOUT))),
-            new Section("Queues", List.of(of(SettingKeys.QUEUE_PENDING))),
+            new Section("Queues", List.of(of(MemoryKeys.QUEUE_PENDING))),
             new Section(
                     "MQTT",
                     Stream.concat(MqttKeys.ALL.stream().map(SettingsHelp::of), Stream.of(MQTT_ORIGINS))
                             .toList()),
             new Section(
                     "Memory",
-                    List.of(of(SettingKeys.STATE_MEMORY), of(SettingKeys.CHUNK_BUDGET), of(SettingKeys.READ_BUDGET), of(SettingKeys.TAIL_CACHE))),
+                    List.of(
+                            of(MemoryKeys.STATE_MEMORY),
+                            of(MemoryKeys.CHUNK_BUDGET),
+                            of(MemoryKeys.READ_BUDGET),
+                            of(MemoryKeys.TAIL_CACHE))),
             new Section(
                     "Threads",
                     List.of(

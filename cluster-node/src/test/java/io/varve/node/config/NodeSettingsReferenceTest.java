@@ -103,7 +103,8 @@ class NodeSettingsReferenceTest {
         assertThat(SettingsHelp.entries())
                 .extracting(Entry::name)
                 .doesNotHaveDuplicates()
-                .containsAll(SettingKeys.ALL.stream().map(SettingKey::name).toList());
+                .containsAll(SettingKeys.ALL.stream().map(SettingKey::name).toList())
+                .containsAll(MemoryKeys.ALL.stream().map(SettingKey::name).toList());
         assertThat(SettingsHelp.LISTENER_FIELDS.entries())
                 .extracting(Entry::name)
                 .containsExactlyInAnyOrderElementsOf(ListenerSettings.NAMES);
