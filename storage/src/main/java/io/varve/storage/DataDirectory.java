@@ -51,6 +51,11 @@ public interface DataDirectory extends AutoCloseable {
         return NewDirectory.identify(files, path);
     }
 
+    /** Returns how many logs {@link #open} would recover, without taking the lock. It returns 0 for a directory that {@link #open} would refuse. */
+    static int countLogs(FileStore files, Path path) {
+        return NewDirectory.countLogs(files, path);
+    }
+
     /**
      * Takes the lock and recovers the logs in parallel on the I/O pool of {@code settings}. A damaged log is opened
      * too, and reports its {@link PartitionLog#damage}.

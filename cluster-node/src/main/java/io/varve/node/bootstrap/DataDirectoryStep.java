@@ -49,8 +49,7 @@ final class DataDirectoryStep implements NodeStep {
             DirectoryIdentity identity = DataDirectory.identify(files, path);
             Identities.requireNode(path, identity, config.identity().id());
             Identities.requireCluster(path, identity, config.cluster().clusterId());
-            Path logs = path.resolve("logs");
-            long replicas = files.isDirectory(logs) ? files.list(logs).size() : 0;
+            long replicas = DataDirectory.countLogs(files, path);
             StoredStateCheck.require(
                     config.identity().id(), replicas * (PartitionCosts.REPLICA_BYTES + PartitionCosts.PARTITION_BYTES));
             epochs = new BrokerEpochs(files, path, identity.directoryId());

@@ -10,14 +10,14 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 final class StoredStateCheck {
     private static final long MIB = 1 << 20;
 
-    /** What an idle node takes besides stored state. */
-    private static final long FIXED_BYTES = 24 * MIB;
+    /** What a node takes besides stored state while it loads. The collector needs an eighth of the heap as well. */
+    private static final long FIXED_BYTES = 28 * MIB;
 
     private StoredStateCheck() {}
 
     /** Returns the most stored state that this process can load. */
     static long ceilingBytes() {
-        return Runtime.getRuntime().maxMemory() / 16 * 15 - FIXED_BYTES;
+        return Runtime.getRuntime().maxMemory() / 8 * 7 - FIXED_BYTES;
     }
 
     static void require(int nodeId, long storedBytes) throws StartFailure {

@@ -42,4 +42,13 @@ public final class NewDirectory {
     public static DirectoryIdentity identify(FileStore files, Path path) throws LogException {
         return MetaFile.read(files, path);
     }
+
+    /** Returns the number of logs in the catalogue, or 0 if it cannot be read, which opening the directory reports. */
+    public static int countLogs(FileStore files, Path path) {
+        try (Catalogue catalogue = Catalogue.inspect(files, path.resolve("catalogue"))) {
+            return catalogue.ids().size();
+        } catch (IOException e) {
+            return 0;
+        }
+    }
 }

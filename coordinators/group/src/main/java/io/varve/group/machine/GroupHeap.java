@@ -46,7 +46,7 @@ final class GroupHeap {
 
     private static final int MODERN_GROUP_BYTES = 1500;
     private static final int MAP_BYTES = 200;
-    private static final int OFFSET_BYTES = 115;
+    private static final int OFFSET_BYTES = 145;
     private static final int STRING_BYTES = 44;
     private static final int RECORD_BYTES = 220;
     private static final int PENDING_OFFSET_BYTES = 200;
