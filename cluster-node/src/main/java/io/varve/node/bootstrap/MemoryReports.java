@@ -24,7 +24,7 @@ final class MemoryReports {
     static Runnable start(MemoryWatch watch, CoreSteps base, List<MemoryBudget> budgets, NodeMetrics metrics) {
         long limitBytes = MemoryPlan.CURRENT.directBytes();
         watch.addDirectHolder(() -> "%s of %s are in use, of which the buffer pool has reserved %s"
-                .formatted(size(directUsedBytes()), size(limitBytes), size(BufferPool.pooledBytes())));
+                .formatted(size(directUsedBytes()), size(limitBytes), size(BufferPool.DEFAULT.reservedBytes())));
         watch.addDirectHolder(() -> "batches hold %s, including the tail cache (tail.cache.bytes is %s)"
                 .formatted(size(Chunk.openBytes()), size(base.config().memory().tailCacheBytes())));
         budgets.forEach(budget -> watch.addDirectHolder(() -> describe(budget.usage())));

@@ -49,7 +49,7 @@ public final class NodeMetrics implements AutoCloseable {
         new FileDescriptorMetrics().bindTo(registry);
         gc.bindTo(registry);
         bindUnderCustomaryNames();
-        Gauge.builder("varve.buffers.pooled.bytes", BufferPool::pooledBytes)
+        Gauge.builder("varve.buffers.pooled.bytes", BufferPool.DEFAULT::reservedBytes)
                 .description("Direct memory held by the network buffer pool.")
                 .register(registry);
     }

@@ -6,10 +6,20 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.util.internal.PlatformDependent;
+import java.util.function.Supplier;
 
-/** The pool of network and batch buffers. It reports failed allocations to {@link DirectMemory}, even if the caller discards them. <i>Thread-safe.</i> */
+/**
+ * The pool of network and batch buffers. It reports failed allocations to {@link DirectMemory}, even if the caller discards them.
+ *
+ * <p>Small, medium and large buffers come from separate pools. In a single one, the small batches of the tail cache settle in the gaps that large
+ * reads leave, so the next read needs new memory. <i>Thread-safe.</i>
+ */
 public final class BufferPool extends AbstractByteBufAllocator {
-    private static final long DIRECT_BYTES_PER_ARENA = 128L << 20;
+    /** Netty packs buffers up to this size into shared pages. */
+    private static final int SMALL_BYTES_MAX = 28 << 10;
+
+    private static final int MEDIUM_BYTES_MAX = 512 << 10;
+    private static final long DIRECT_BYTES_PER_ARENA = 256L << 20;
 
     /** A thread's cache with one buffer of each size takes about this much. */
     private static final long CACHE_ROW_BYTES = 200 << 10;
@@ -17,30 +27,29 @@ public final class BufferPool extends AbstractByteBufAllocator {
     private static final int CACHE_ROWS_MAX = 256;
     private static final int DIRECT_BYTES_PER_CACHED_BYTE = 32;
 
-    private static final PooledByteBufAllocator POOL = newPool();
-
     /** The pool of this process. */
-    public static final ByteBufAllocator DEFAULT = new BufferPool(POOL);
+    public static final BufferPool DEFAULT = new BufferPool(BufferPool::newPool);
 
-    private final ByteBufAllocator pool;
+    private final PooledByteBufAllocator small;
+    private final PooledByteBufAllocator medium;
+    private final PooledByteBufAllocator large;
 
-    BufferPool(ByteBufAllocator pool) {
+    BufferPool(Supplier<PooledByteBufAllocator> pools) {
         super(true);
-        this.pool = pool;
+        this.small = pools.get();
+        this.medium = pools.get();
+        this.large = pools.get();
     }
 
-    /**
-     * Netty's default pool lets each thread cache 256 free buffers of each size, which is up to 50 MiB, and has two arenas per core. With batches of
-     * mixed sizes, it reserved nearly three times the memory in use.
-     */
+    /** Netty's defaults ignore the limit of direct memory: each thread may cache 256 free buffers of each size, which is up to 50 MiB. */
     private static PooledByteBufAllocator newPool() {
         long directBytes = PlatformDependent.maxDirectMemory();
         int cores = Runtime.getRuntime().availableProcessors();
-        long arenas = Math.max(2, directBytes / DIRECT_BYTES_PER_ARENA);
+        long arenas = Math.max(1, directBytes / DIRECT_BYTES_PER_ARENA);
         int rows = (int) Math.min(CACHE_ROWS_MAX, directBytes / DIRECT_BYTES_PER_CACHED_BYTE / cores / CACHE_ROW_BYTES);
         return new PooledByteBufAllocator(
                 true,
-                PooledByteBufAllocator.defaultNumHeapArena(),
+                0,
                 (int) Math.min(arenas, PooledByteBufAllocator.defaultNumDirectArena()),
                 PooledByteBufAllocator.defaultPageSize(),
                 PooledByteBufAllocator.defaultMaxOrder(),
@@ -49,18 +58,24 @@ public final class BufferPool extends AbstractByteBufAllocator {
                 false);
     }
 
-    /** Returns the direct memory that the pool has reserved. With very little direct memory, there is no pool. */
-    public static long pooledBytes() {
-        return Math.max(0, POOL.metric().usedDirectMemory());
+    /** Returns the direct memory that the pool has reserved. With very little direct memory, nothing is pooled. */
+    public long reservedBytes() {
+        return Math.max(
+                0,
+                small.metric().usedDirectMemory()
+                        + medium.metric().usedDirectMemory()
+                        + large.metric().usedDirectMemory());
     }
 
     @Override
     protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
-        return pool.heapBuffer(initialCapacity, maxCapacity);
+        return PooledByteBufAllocator.DEFAULT.heapBuffer(initialCapacity, maxCapacity);
     }
 
     @Override
     protected ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
+        ByteBufAllocator pool =
+                initialCapacity <= SMALL_BYTES_MAX ? small : initialCapacity <= MEDIUM_BYTES_MAX ? medium : large;
         try {
             return pool.directBuffer(initialCapacity, maxCapacity);
         } catch (OutOfMemoryError e) {
@@ -71,6 +86,6 @@ public final class BufferPool extends AbstractByteBufAllocator {
 
     @Override
     public boolean isDirectBufferPooled() {
-        return pool.isDirectBufferPooled();
+        return small.isDirectBufferPooled();
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
-import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
@@ -20,7 +20,7 @@ class DirectMemoryTest {
     @Test
     void aFailureOfTheJdkIsCountedOnceHoweverOftenItIsWrapped() {
         // The tests' JVM has less direct memory than this.
-        assertThatThrownBy(() -> new BufferPool(new UnpooledByteBufAllocator(true)).directBuffer(1 << 30))
+        assertThatThrownBy(() -> new BufferPool(() -> new PooledByteBufAllocator(true)).directBuffer(1 << 30))
                 .isInstanceOf(OutOfMemoryError.class)
                 .satisfies(failure -> {
                     assertThat(counted()).isEqualTo(1);
