@@ -35,7 +35,7 @@ public final class NodeProcess implements AutoCloseable {
     private static final int LOG_LINES_SHOWN = 60;
     private static final int LINES_OF_AN_ERROR = 6;
     private static final Pattern FAILED_ALLOCATION =
-            Pattern.compile("\\bOutOf(Direct)?MemoryError|Cannot reserve \\d+ bytes");
+            Pattern.compile("\\bOutOf(Direct)?MemoryError|Cannot reserve \\d+ bytes|has run out of direct memory");
 
     /** The checkout whose launcher runs nodes: its archive of their classes halves the work of each start. Empty outside of Maven's build. */
     private static final String SOURCES = System.getProperty("varve.sources", "");

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 
 /** The workloads on plain and compacted topics. Each protocol's consumers read what the other's producers write. */
 final class LogLoad {
-    private static final Duration TICK = Duration.ofMillis(500);
+    private static final Duration TICK = Duration.ofSeconds(2);
     private static final int KEYS = 100_000;
     private static final int TURNOVER_PARTITIONS = 12;
     private static final int TRANSACTIONS_PER_ID = 5;
@@ -49,9 +49,9 @@ final class LogLoad {
         startCompacted();
         startTransactions();
         startShortLivedProducers();
-        workloads.every(Duration.ofSeconds(2), "new-groups", (round, random) -> commitOnce(round));
+        workloads.every(Duration.ofSeconds(4), "new-groups", (round, random) -> commitOnce(round));
         Ledger temporary = workloads.ledger("temporary", Guarantee.EXACTLY_ONCE, 100);
-        workloads.every(Duration.ofSeconds(15), "new-topics", (round, random) -> useTopicOnce(temporary, round));
+        workloads.every(Duration.ofSeconds(30), "new-topics", (round, random) -> useTopicOnce(temporary, round));
     }
 
     private Ledger topic(String name, int partitions, Guarantee guarantee, int valueBytes) {
@@ -98,7 +98,7 @@ final class LogLoad {
                 .config("min.compaction.lag.ms", Ledger.DEADLINE.toMillis()));
         Ledger ledger = workloads.ledger(COMPACTED.topic(), Guarantee.IN_ORDER, 100);
         var producer = clients.producer().build();
-        Duration period = Duration.ofSeconds(1);
+        Duration period = Duration.ofSeconds(5);
         workloads.every(period, "compacted", (round, random) -> {
             for (long left = Workloads.due(rate / 10.0, period, round); left > 0; left--) {
                 byte[] value = ledger.next();
@@ -144,7 +144,7 @@ final class LogLoad {
 
     /** Each transactional id runs a few transactions, of which a quarter abort after their records are stored. */
     private void startTransactions() {
-        Duration period = Duration.ofSeconds(10);
+        Duration period = Duration.ofSeconds(30);
         Duration pause = period.dividedBy(TRANSACTIONS_PER_ID + 1);
         Ledger grpc = topic("grpc-txn", 3, Guarantee.EXACTLY_ONCE, 100);
         workloads.every(period, "grpc-txn", (round, random) -> {
@@ -192,7 +192,7 @@ final class LogLoad {
 
     private List<byte[]> transactionValues(Ledger ledger, boolean commits) {
         return Stream.generate(commits ? ledger::next : ledger::nextAborted)
-                .limit(1 + rate / 25)
+                .limit(1 + rate / 10)
                 .toList();
     }
 
@@ -200,7 +200,7 @@ final class LogLoad {
     private void startShortLivedProducers() {
         Ledger ledger = topic("turnover", TURNOVER_PARTITIONS, Guarantee.EXACTLY_ONCE, 100);
         VarveClient client = Clients.connect(clients.bootstrap(), "turnover");
-        workloads.every(Duration.ofSeconds(1), "new-producers", (round, random) -> {
+        workloads.every(Duration.ofMillis(1_500), "new-producers", (round, random) -> {
             try (var producer =
                     client.producer().deliveryTimeout(Clients.TIMEOUT).build()) {
                 List<CompletableFuture<Void>> sends = new ArrayList<>();
@@ -213,7 +213,7 @@ final class LogLoad {
                 sends.forEach(CompletableFuture::join);
             }
         });
-        workloads.every(Duration.ofSeconds(5), "new-kafka-producers", (round, random) -> {
+        workloads.every(Duration.ofSeconds(15), "new-kafka-producers", (round, random) -> {
             try (var producer = clients.kafkaProducer(Map.of())) {
                 byte[] value = ledger.next();
                 producer.send(kafkaRecord(ledger.name(), random, value)).get();

@@ -76,6 +76,10 @@ final class Monitor {
                     value(metrics, "jvm_buffer_memory_used_bytes{id=\"direct\"") / MIB);
             charts.add(
                     "estimated state in MiB", name(id), second, value(metrics, "varve_state_memory_used_bytes") / MIB);
+            // The log does not show every failure: the node limits the rate of these lines.
+            if (value(metrics, "varve_direct_memory_failed_allocations") > 0) {
+                workloads.violation(name(id) + " has counted a failed allocation of direct memory");
+            }
             charts.add(THREADS.title(), name(id), second, value(metrics, "jvm_threads_live_threads"));
             charts.add(FILES.title(), name(id), second, value(metrics, "process_files_open_files"));
         }
@@ -97,8 +101,12 @@ final class Monitor {
         try {
             // The signal with which jcmd attaches would end a JVM that is still starting.
             if (nodes.process(id).isReady()) {
-                List<String> lines = Commands.run(
-                                List.of(jcmd, Long.toString(nodes.process(id).pid()), "GC.class_histogram"))
+                List<String> lines = Commands.run(List.of(
+                                jcmd,
+                                "-J-XX:TieredStopAtLevel=1",
+                                "-J-XX:+UseSerialGC",
+                                Long.toString(nodes.process(id).pid()),
+                                "GC.class_histogram"))
                         .lines()
                         .toList();
                 Files.write(

@@ -26,7 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class MqttLoad {
     static final Duration SESSION_EXPIRY = Duration.ofMinutes(5);
 
-    private static final Duration PERIOD = Duration.ofSeconds(1);
+    private static final Duration PERIOD = Duration.ofSeconds(4);
     private static final int RETAINED_TOPICS = 20;
 
     private final Workloads workloads;
@@ -42,9 +42,9 @@ final class MqttLoad {
     }
 
     void start(int rate) throws Exception {
-        stream(workloads.ledger("mqtt-qos1", Guarantee.AT_LEAST_ONCE, 100), MqttQos.AT_LEAST_ONCE, rate / 100.0);
-        stream(workloads.ledger("mqtt-qos2", Guarantee.EXACTLY_ONCE, 100), MqttQos.EXACTLY_ONCE, rate / 100.0);
-        workloads.every(Duration.ofSeconds(3), "new-sessions", (round, random) -> useSessionOnce(round));
+        stream(workloads.ledger("mqtt-qos1", Guarantee.AT_LEAST_ONCE, 100), MqttQos.AT_LEAST_ONCE, rate / 200.0);
+        stream(workloads.ledger("mqtt-qos2", Guarantee.EXACTLY_ONCE, 100), MqttQos.EXACTLY_ONCE, rate / 200.0);
+        workloads.every(Duration.ofSeconds(6), "new-sessions", (round, random) -> useSessionOnce(round));
     }
 
     private void stream(Ledger ledger, MqttQos qos, double perSecond) throws Exception {
@@ -74,7 +74,7 @@ final class MqttLoad {
                 }));
             }
             sends.forEach(CompletableFuture::join);
-            if (random.nextInt(15) == 0) {
+            if (random.nextInt(5) == 0) {
                 var unused = (random.nextBoolean() ? subscriber : publisher).disconnect();
             }
         });

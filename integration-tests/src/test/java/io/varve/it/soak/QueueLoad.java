@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** A queue with a worker of each protocol. Some jobs are delayed, some fail once, and some always fail. */
 final class QueueLoad {
     private static final String QUEUE = "jobs";
-    private static final Duration PERIOD = Duration.ofSeconds(1);
+    private static final Duration PERIOD = Duration.ofSeconds(4);
     private static final Duration DELAY = Duration.ofSeconds(10);
     private static final int CLOCK_TOLERANCE_MS = 1_000;
     private static final int JOB_BYTES = 100;

@@ -128,7 +128,7 @@ public final class SoakRun {
             long due = Math.min(end, second() + options.restartEvery().toSeconds());
             watchUntil(() -> second() >= due);
             if (due < end) {
-                restart(2 + round % 2, round % 4 == 0 || round % 4 == 3);
+                restart(2 + round % 2, round % 4 == 1 || round % 4 == 2);
             }
         }
         print("waiting for the remaining deliveries");
