@@ -40,7 +40,7 @@ public record FeatureRange(int min, int max) {
     /** From here on nodes ask each other for their history. */
     public static final int HISTORY = 8;
 
-    /** From here on replicas evict producers when the heap is full, and nodes tell each other about their memory. */
+    /** From here on the controller validates new partitions against the memory of the nodes, and a lack of memory is a health problem. */
     public static final int MEMORY_BOUNDS = 9;
 
     /** What this software understands. */
