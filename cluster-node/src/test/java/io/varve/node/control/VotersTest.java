@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.control;
+import java.util.OptionalLong;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -84,7 +85,8 @@ class VotersTest {
             true,
             true,
             Optional.of(new LatencyReport(
-                    new Quantiles(1, 2), 3, List.of(new LatencyReport.Link(4, new Quantiles(5, 6))))));
+                    new Quantiles(1, 2), 3, List.of(new LatencyReport.Link(4, new Quantiles(5, 6))))),
+            OptionalLong.of(7));
     private static final ReplicaId REPLICA = new ReplicaId(new UUID(3, 4), 5);
 
     private final EventLoops loops = EventLoops.open("test", 1);
