@@ -34,7 +34,7 @@ public record MemoryPlan(long heapBytes, long directBytes) {
     }
 
     public long catchUpPushBytes() {
-        return directBytes / 16;
+        return directBytes / 8;
     }
 
     /** What one stream may make a follower hold. It has a maximum because the follower may be a smaller node. */

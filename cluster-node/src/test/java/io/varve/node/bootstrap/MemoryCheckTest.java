@@ -14,7 +14,7 @@ class MemoryCheckTest {
         MemoryConfig defaults = new MemoryConfig(40 * MIB, 40 * MIB, 48 * MIB, 8 << 20, 32 * MIB, 176 * MIB);
         assertThat(MemoryCheck.complaint(defaults, plan)).isEmpty();
         MemoryConfig raised = new MemoryConfig(64 * MIB, 64 * MIB, 64 * MIB, 8 << 20, 32 * MIB, 176 * MIB);
-        assertThat(MemoryCheck.complaint(raised, plan).orElseThrow()).contains("192 MiB", "80 MiB more", "256 MiB");
+        assertThat(MemoryCheck.complaint(raised, plan).orElseThrow()).contains("192 MiB", "96 MiB more", "256 MiB");
     }
 
     private static final long MIB = 1 << 20;

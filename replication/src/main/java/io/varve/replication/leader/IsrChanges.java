@@ -163,7 +163,7 @@ final class IsrChanges {
         List<Integer> stay = new ArrayList<>(state.isr());
         for (FollowerSession follower : followers.all()) {
             if (stay.contains(follower.node) && (follower.pace.isLagging(nowNanos) || follower.cannotFollow())) {
-                remove(stay, follower, follower.cannotFollow() ? Removal.STORAGE_FAILED : Removal.LAGGING);
+                remove(stay, follower, follower.cannotFollow() ? Removal.REPLICA_UNAVAILABLE : Removal.LAGGING);
             }
         }
         for (FollowerSession follower : followers.all()) {

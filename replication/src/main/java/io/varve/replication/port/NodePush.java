@@ -25,7 +25,7 @@ public final class NodePush {
 
     /** Creates one with the budgets of a node that has 256 MiB of direct memory. */
     public NodePush() {
-        this(CatchUps.PLACES, 64L << 20, 16L << 20);
+        this(CatchUps.PLACES, 64L << 20, 32L << 20);
     }
 
     public CatchUps catchUps() {

@@ -16,7 +16,7 @@ public final class ReplicationCounters {
     public enum Removal {
         LAGGING,
         FLUSH_STALLED,
-        STORAGE_FAILED,
+        REPLICA_UNAVAILABLE,
         SLOW_NODE
     }
 
