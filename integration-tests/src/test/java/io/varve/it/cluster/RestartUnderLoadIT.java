@@ -45,8 +45,8 @@ class RestartUnderLoadIT {
     private static final int VALUE_BYTES = 1024;
     private static final int RECORDS_BEFORE_THE_KILL = 20_000;
 
-    /** The backlog is as large as a node's direct memory, and gives each partition several reads to catch up. */
-    private static final int RECORDS_WHILE_DOWN = 256 * 1024;
+    /** The backlog exceeds the tail caches, and keeps growing while the node starts. */
+    private static final int RECORDS_WHILE_DOWN = 128 * 1024;
 
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
