@@ -100,7 +100,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
                         Objects.requireNonNull(dials),
                         settings.dialTimeout()),
                 threads.tasks());
-        loop.pauseWhile(new NetworkLag(threads.network().afterSockets(), settings.session(), System::nanoTime));
+        loop.allowForLag(new NetworkLag(threads.network().afterSockets(), System::nanoTime));
         ControllerGrpcService serving = new ControllerGrpcService(loop);
         here = loop;
         service = serving;

@@ -1,44 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.control;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Tells the controller whether its own network threads are late. Heartbeats may then wait unread in their sockets, so the silence of other nodes
- * proves nothing. <i>Confined to the controller's loop.</i>
+ * Tells the controller how late its own network threads are. The heartbeats of other nodes may have waited unread in their sockets for that long.
+ * <i>Confined to the controller's loop.</i>
  */
-public final class NetworkLag implements BooleanSupplier {
-    /** A thread that is late for longer is stuck, and must not prevent fencing for ever. */
-    private static final int SESSIONS_MAX = 3;
-
+public final class NetworkLag implements LongSupplier {
     private final List<Executor> threads;
-    private final long sessionNanos;
     private final LongSupplier clock;
     private final AtomicInteger unanswered = new AtomicInteger();
     private long probedNanos;
+    private volatile long answeredNanos; // volatile: written by the network threads
 
     /** @param threads each runs a task after it has read its sockets */
-    public NetworkLag(List<Executor> threads, Duration session, LongSupplier clock) {
+    public NetworkLag(List<Executor> threads, LongSupplier clock) {
         this.threads = threads;
-        this.sessionNanos = session.toNanos();
         this.clock = clock;
     }
 
-    /** Returns whether a thread has not run the previous probe yet, and otherwise sends the next one. */
+    /** Returns the nanoseconds that the latest probe took, or has taken so far. If it is complete, the next one is sent. */
     @Override
-    public boolean getAsBoolean() {
+    public long getAsLong() {
         long now = clock.getAsLong();
         if (unanswered.get() > 0) {
-            return now - probedNanos < SESSIONS_MAX * sessionNanos;
+            return now - probedNanos;
         }
+        long lagNanos = answeredNanos - probedNanos;
         probedNanos = now;
         unanswered.set(threads.size());
-        threads.forEach(thread -> thread.execute(unanswered::decrementAndGet));
-        return false;
+        threads.forEach(thread -> thread.execute(this::answer));
+        return lagNanos;
+    }
+
+    private void answer() {
+        answeredNanos = clock.getAsLong();
+        unanswered.decrementAndGet();
     }
 }

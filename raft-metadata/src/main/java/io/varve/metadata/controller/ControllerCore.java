@@ -376,6 +376,11 @@ public final class ControllerCore {
 
     /** To be called {@link ControllerSettings#tick} after the last call. */
     public void tick(long nowNanos) {
+        tick(nowNanos, 0);
+    }
+
+    /** @param lagNanos how long heartbeats may have waited on this node before they were read */
+    public void tick(long nowNanos, long lagNanos) {
         if (activatingTerm != NONE && !activationUnderWay) {
             activate();
         }
@@ -385,7 +390,7 @@ public final class ControllerCore {
         begin(nowNanos);
         var now = image.get();
         fence(dialling.gone(now), GONE);
-        fence(liveness.toFence(now, nowNanos), "no heartbeat arrived within the session timeout");
+        fence(liveness.toFence(now, nowNanos, lagNanos), "no heartbeat arrived within the session timeout");
         shutdown.retain(now);
         fencedIndex.keySet().removeIf(ref -> notCurrent(now, ref).isPresent());
         if (!electing) {

@@ -21,6 +21,9 @@ final class FencingPolicy {
     /** A pass is made so many times in a session. */
     static final int PASSES_PER_SESSION = 8;
 
+    /** A network thread that is later than this is stuck, and must not prevent fencing for ever. */
+    private static final int LAG_SESSIONS_MAX = 3;
+
     private static final int FENCED_PER_PASS = 4;
     private static final int MASS_MIN = 2;
     private static final int MASS_PERCENT = 30;
@@ -43,7 +46,8 @@ final class FencingPolicy {
         inGrace = false;
     }
 
-    List<BrokerRef> toFence(MetadataImage image, long nowNanos) {
+    List<BrokerRef> toFence(MetadataImage image, long nowNanos, long lagNanos) {
+        long allowedNanos = sessionNanos + Math.min(lagNanos, LAG_SESSIONS_MAX * sessionNanos);
         long gap = nowNanos - lastPassNanos - sessionNanos / PASSES_PER_SESSION;
         lastPassNanos = nowNanos;
         if (gap > sessionNanos / 4) {
@@ -56,7 +60,7 @@ final class FencingPolicy {
             var last = contacts.last(broker);
             if (last.isEmpty()) {
                 contacts.touch(broker, nowNanos);
-            } else if (nowNanos - last.getAsLong() > sessionNanos) {
+            } else if (nowNanos - last.getAsLong() > allowedNanos) {
                 silent.add(broker);
             }
         }

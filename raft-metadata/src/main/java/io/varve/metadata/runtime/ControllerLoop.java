@@ -26,7 +26,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,7 +53,7 @@ public final class ControllerLoop implements AutoCloseable {
     private volatile long leadingTerm; // volatile: written by whoever applies the log, read by every thread
     private volatile long activeTerm; // volatile: written by the loop, read by every thread
     private volatile boolean closed; // volatile: any thread closes
-    private BooleanSupplier isPaused = () -> false; // confined to the loop
+    private LongSupplier lagNanos = () -> 0; // confined to the loop
 
     private ControllerLoop(
             Loop.Factory loops,
@@ -89,15 +89,13 @@ public final class ControllerLoop implements AutoCloseable {
         return started;
     }
 
-    /** Skips the periodic passes while this is true. The time of skipped passes does not count as the silence of any node. */
-    public void pauseWhile(BooleanSupplier condition) {
-        loop.post(() -> isPaused = condition);
+    /** Extends the session of every node by the nanoseconds for which its heartbeats may have waited on this node. */
+    public void allowForLag(LongSupplier nanos) {
+        loop.post(() -> lagNanos = nanos);
     }
 
     private void tick() {
-        if (!isPaused.getAsBoolean()) {
-            core.tick(loop.nowNanos());
-        }
+        core.tick(loop.nowNanos(), lagNanos.getAsLong());
     }
 
     /** Whether this node is the active controller. May be out of date the moment it is read. */

@@ -100,6 +100,19 @@ class ControllerCoreTest extends ControllerOverLog {
     }
 
     @Test
+    void shouldExtendSessionsByItsOwnNetworkLagButAtMostByThreeSessions() {
+        lead(1);
+        for (int millis = 250; millis <= 13_000; millis += 250) {
+            assertThat(millis > 12_000 || fenced().isEmpty()).isTrue();
+            now += 250 * MS;
+            List.of(1, 2, 3).forEach(this::heartbeat);
+            core.tick(now, millis * MS);
+            applyAll();
+        }
+        assertThat(fenced()).containsExactly(4);
+    }
+
+    @Test
     void shouldNotBlameOthersForItsOwnPause() {
         lead(1);
         pass(1_000, 1, 2, 3, 4);
