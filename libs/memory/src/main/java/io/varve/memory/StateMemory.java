@@ -111,6 +111,11 @@ public final class StateMemory {
         return stored <= limit.ceilingBytes();
     }
 
+    /** The part of the used bytes that is reserved for a failover, and takes no heap yet. */
+    public long reservedBytes() {
+        return reservedBytes.get();
+    }
+
     /** The size of the pool. */
     public long limitBytes() {
         return limitBytes;

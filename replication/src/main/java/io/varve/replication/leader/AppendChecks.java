@@ -89,7 +89,8 @@ final class AppendChecks {
     AppendResult.@Nullable Rejected refusalOfNext(
             Append append, ReplicaSettings settings, ProducerStates producers, long nowMillis) {
         AppendResult.Rejected refusal = badTimestamp(append.chunk(), settings, nowMillis);
-        if (refusal != null) {
+        // A coordinator's batch has no sequence (T21). Refusing it would fail the other writes of its shard.
+        if (refusal != null || append.chunk().baseSequence() == BatchHeader.NO_SEQUENCE) {
             return refusal;
         }
         String full = producers.refusal(

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *  then in version 2: {@link Transactions}
  * </pre>
  *
- * <p>After an eviction, producer -1 has one batch whose base offset is the highest evicted producer id (P57). No batch has that producer, so releases
- * before 0.4.0 read such a snapshot correctly, and it needs no version of its own.
+ * <p>After an eviction, producer -1 has one batch whose base offset is the highest evicted producer id (P57). No batch has that producer, so it needs
+ * no version of its own. Release 0.3.0 ignores the entry in version 1, and lists it as an idle producer in version 2.
  */
 final class ProducerCodec {
     private static final short VERSION = 1;

@@ -140,9 +140,10 @@ public final class ProducerMemory {
         long headroom = headroomBytes();
         long step = Math.min(MIB, headroom / 4);
         evictIdle(headroom + step - freeBytes(), nowMillis);
-        if (freeBytes() < -overdraftBytes) {
+        long unusedBytes = freeBytes() + pool.reservedBytes(); // A reserve takes no heap until a failover.
+        if (unusedBytes < -overdraftBytes) {
             Freed freed =
-                    evict(step - overdraftBytes - freeBytes(), ProducerStates::keyBySize, ProducerStates::evictOldest);
+                    evict(step - overdraftBytes - unusedBytes, ProducerStates::keyBySize, ProducerStates::evictOldest);
             evictedEarly += freed.entries();
         }
         pausedUntilMillis = freeBytes() < headroom ? nowMillis + SEARCH_PAUSE_MILLIS : Long.MIN_VALUE;

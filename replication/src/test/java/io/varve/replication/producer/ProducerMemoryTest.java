@@ -59,6 +59,18 @@ class ProducerMemoryTest {
     }
 
     @Test
+    void shouldKeepAFollowersYoungEntriesInMemoryThatIsOnlyReservedUntilAFailoverNeedsIt() {
+        pool.open(StateShare.GROUPS, "failover reserve").set(800_000);
+        pool.addReserved(800_000);
+        write(states, 13_000);
+        assertThat(memory.evictedEarly()).isZero();
+
+        pool.addReserved(-800_000);
+        memory.tick(now);
+        assertThat(memory.evictedEarly()).isPositive();
+    }
+
+    @Test
     void shouldEvictTheOldestEntriesOfAnIdlePartitionFirst() {
         ProducerStates idle = charged("idle", false);
         write(idle, 3_000);
