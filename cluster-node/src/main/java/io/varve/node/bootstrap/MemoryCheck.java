@@ -33,8 +33,8 @@ final class MemoryCheck {
                 ? Optional.empty()
                 : Optional.of(
                         ("%d MiB of heap (-Xmx), %d MiB of direct memory (-XX:MaxDirectMemorySize) and %d MiB of JVM"
-                            + " overhead exceed the %d MiB of this machine or container, so the kernel may kill the"
-                            + " node under load; add memory, or lower these options")
+                                        + " overhead exceed the %d MiB of this machine or container, so the kernel may kill the"
+                                        + " node under load; add memory, or lower these options")
                                 .formatted(heap >> 20, direct >> 20, REST_BYTES >> 20, total >> 20));
     }
 
@@ -47,9 +47,9 @@ final class MemoryCheck {
                 ? Optional.empty()
                 : Optional.of(
                         ("chunk.budget.bytes, read.budget.bytes and tail.cache.bytes add up to %d MiB, and replication"
-                            + " and batches that wait for their segments take up to %d MiB more, but the node has %d"
-                            + " MiB of direct memory and can run out of it: lower these settings, or raise"
-                            + " VARVE_MEMORY")
+                                        + " and batches that wait for their segments take up to %d MiB more, but the node has %d"
+                                        + " MiB of direct memory and can run out of it: lower these settings, or raise"
+                                        + " VARVE_MEMORY")
                                 .formatted(budgets >> 20, more >> 20, plan.directBytes() >> 20));
     }
 }

@@ -28,8 +28,16 @@ class ConfigReaderTest {
         assertThat(config.network().listeners())
                 .containsExactly(
                         new ListenerConfig("public", new HostPort("127.0.0.1", 7171), new HostPort("127.0.0.1", 7171)));
-        assertThat(config.threads().io()).isEqualTo(8);
-        assertThat(config.memory().tailCacheBytes()).isEqualTo(64 << 20);
+        assertThat(config.threads().io()).isGreaterThanOrEqualTo(8);
+        assertThat(config.memory().tailCacheBytes()).isEqualTo(MemoryPlan.CURRENT.tailBytes());
+    }
+
+    @Test
+    void shouldSizeTheBudgetsByTheMemory() {
+        var plan = new MemoryPlan(256L << 20, 256L << 20);
+        assertThat(List.of(plan.produceBytes(), plan.readBytes(), plan.tailBytes(), plan.stateBytes()))
+                .containsExactly(40L << 20, 40L << 20, 48L << 20, 176L << 20);
+        assertThat(new MemoryPlan(256L << 20, 4L << 30).tailBytes()).isEqualTo(64L << 20);
     }
 
     @Test

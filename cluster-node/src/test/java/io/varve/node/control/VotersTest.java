@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.control;
-import java.util.OptionalLong;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -59,6 +58,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -84,8 +84,8 @@ class VotersTest {
             true,
             true,
             true,
-            Optional.of(new LatencyReport(
-                    new Quantiles(1, 2), 3, List.of(new LatencyReport.Link(4, new Quantiles(5, 6))))),
+            Optional.of(
+                    new LatencyReport(new Quantiles(1, 2), 3, List.of(new LatencyReport.Link(4, new Quantiles(5, 6))))),
             OptionalLong.of(7));
     private static final ReplicaId REPLICA = new ReplicaId(new UUID(3, 4), 5);
 
