@@ -37,7 +37,7 @@ public final class PushMetrics {
                 .tag("budget", name)
                 .register(registry);
         Gauge.builder("varve.push.limit.bytes", budget::limitBytes)
-                .description("Size of the push budget. One follower node can use half of it.")
+                .description("Size of the push budget. One follower node can use half of it, up to 64 MiB.")
                 .tag("budget", name)
                 .register(registry);
         Gauge.builder("varve.push.waiting.sessions", budget::waiting)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.leader;
 
+import io.varve.replication.port.NodePush;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.protocol.NackCode;
 import io.varve.replication.protocol.PeerStream;
@@ -50,7 +51,7 @@ final class FollowerSession {
     final FollowerPace pace;
     final Pusher pusher;
     private final LedEpoch epoch;
-    private final AtomicLong nodeFlushNanos;
+    private final NodePush.Progress progress;
     private Stage stage = Stage.WAITING;
     private boolean linkUp;
     private boolean eligible;
@@ -80,7 +81,7 @@ final class FollowerSession {
         this.dueNanos = nowNanos;
         this.pace = new FollowerPace(epoch.bounds, nowNanos);
         this.pusher = new Pusher(this, epoch);
-        this.nodeFlushNanos = epoch.port.push().lastFlushNanos(node, nowNanos);
+        this.progress = epoch.port.push().progress(node, nowNanos);
     }
 
     // ---- what happens to it
@@ -159,7 +160,8 @@ final class FollowerSession {
             sendCut();
         }
         if (!pace.isPrompt()) { // P23: neither a busy disk nor a pause of all disks is a stall of this follower.
-            pace.notStalledUntil(epoch.acks.couldCommitWithout(node) ? nodeFlushNanos.get() : nowNanos);
+            AtomicLong latest = pusher.waitsForOthers() ? progress.writeNanos() : progress.flushNanos();
+            pace.notStalledUntil(epoch.acks.couldCommitWithout(node) ? latest.get() : nowNanos);
         }
         pace.look(hasAll(), nowNanos);
     }
@@ -329,7 +331,10 @@ final class FollowerSession {
         }
         long before = epoch.acks.countedEndOffset(node);
         if (ack.flushedEndOffset() > Math.max(firstOffset, epoch.acks.flushedEndOffset(node))) {
-            nodeFlushNanos.set(nowNanos);
+            progress.flushNanos().set(nowNanos);
+        }
+        if (ack.writtenEndOffset() > Math.max(firstOffset, epoch.acks.writtenEndOffset(node))) {
+            progress.writeNanos().set(nowNanos);
         }
         epoch.acks.progress(node, ack.writtenEndOffset(), Math.min(ack.flushedEndOffset(), ack.writtenEndOffset()));
         long counted = epoch.acks.countedEndOffset(node);

@@ -81,11 +81,13 @@ public final class Leader {
         this.inSync = new IsrChanges(epoch, followers, trims, settings.durability(), now, nowNanos);
         this.isolated = parts.peers().links().isIsolated();
         this.checks = new AppendChecks(epoch, uncommitted);
+        epoch.maxBatchBytes = settings.maxBatchBytes();
     }
 
     /** The topic's settings changed; durability and node never do. */
     public void configure(ReplicaSettings changed) {
         settings = changed;
+        epoch.maxBatchBytes = changed.maxBatchBytes();
     }
 
     // ---- what the metadata says

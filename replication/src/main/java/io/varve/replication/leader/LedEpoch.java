@@ -28,6 +28,7 @@ final class LedEpoch {
     final IsrFlapTracker relapses;
     final LeaderSettings bounds;
     private final LeaderParts parts;
+    int maxBatchBytes; // of the topic
     private NodeRegistry members;
     private boolean over;
 

@@ -116,7 +116,7 @@ final class Pusher {
         }
         credit.settle(inFlight.bytes() + readBytes);
         if (credit.isWaiting()) {
-            follower.pace.awaitsFlush(nowNanos); // The follower returns credit by flushing.
+            follower.pace.awaitsFlush(nowNanos); // A stalled follower returns no credit.
         }
         if (follower.isStreaming()) {
             tellCommitted(nowNanos);
@@ -126,6 +126,11 @@ final class Pusher {
     /** Whether the follower is to hear of a high watermark even if nothing else happens. */
     boolean owesCommit() {
         return owesCommit && follower.isStreaming();
+    }
+
+    /** Whether only other partitions can end this session's wait, by returning credit. */
+    boolean waitsForOthers() {
+        return credit.isWaiting() && inFlight.isEmpty();
     }
 
     private boolean hasRoom() {
@@ -192,7 +197,8 @@ final class Pusher {
 
     private void read(long nowNanos) {
         long roomBytes = roomBytes();
-        readBytes = credit.acquire(isInSync(), roomBytes, roomBytes);
+        long mostBytes = Math.max(roomBytes, epoch.maxBatchBytes); // A read returns at least one whole batch.
+        readBytes = credit.acquire(isInSync(), mostBytes, mostBytes);
         if (readBytes == 0) {
             return;
         }

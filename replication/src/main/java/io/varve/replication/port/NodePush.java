@@ -7,11 +7,14 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** What all leaders of a node share for pushing to their followers. <i>Thread-safe.</i> */
 public final class NodePush {
+    /** When a node last acknowledged a write and a flush, of any partition (P23). */
+    public record Progress(AtomicLong writeNanos, AtomicLong flushNanos) {}
+
     private final CatchUps catchUps;
     private final PushBudget live;
     private final PushBudget catchUp;
     private final ReplicationCounters counters = new ReplicationCounters();
-    private final Map<Integer, AtomicLong> lastFlushes = new ConcurrentHashMap<>();
+    private final Map<Integer, Progress> progress = new ConcurrentHashMap<>();
 
     /**
      * @param liveBytes the budget for ISR members, and for batches from the tail cache
@@ -44,8 +47,7 @@ public final class NodePush {
         return counters;
     }
 
-    /** Returns the cell for the time at which a node last acknowledged a flush, of any partition (P23). */
-    public AtomicLong lastFlushNanos(int node, long nowNanos) {
-        return lastFlushes.computeIfAbsent(node, any -> new AtomicLong(nowNanos));
+    public Progress progress(int node, long nowNanos) {
+        return progress.computeIfAbsent(node, any -> new Progress(new AtomicLong(nowNanos), new AtomicLong(nowNanos)));
     }
 }

@@ -292,7 +292,7 @@ class IsrChangesTest {
     void shouldNotTakeABusyDiskThatFlushesOtherPartitionsForAStalledOne() {
         threeInSync().append(1).ack(2, 1).written(1);
         for (int i = 0; i < 10; i++) {
-            stage.push().lastFlushNanos(3, stage.now).set(stage.now);
+            stage.push().progress(3, stage.now).flushNanos().set(stage.now);
             stage.passAlive(500 * MILLIS, 2, 3);
         }
         assertThat(stage.proposals).isEmpty();
@@ -315,6 +315,18 @@ class IsrChangesTest {
         assertThat(stage.said).noneMatch(line -> line.startsWith("3 DATA Append"));
         assertThat(stage.lastProposed()).containsExactly(1, 2);
         assertThat(stage.push().counters().removals(Removal.FLUSH_STALLED)).isEqualTo(1);
+    }
+
+    @Test
+    void shouldKeepAFollowerThatWaitsBehindPartitionsWhichItWritesWithoutFlushing() { // P58
+        threeInSync();
+        stage.push().live().open(3, () -> {}).acquire(1L << 30, 1L << 30);
+        stage.append(1).ack(2, 1).written(1);
+        for (int i = 0; i < 10; i++) {
+            stage.push().progress(3, stage.now).writeNanos().set(stage.now);
+            stage.passAlive(500 * MILLIS, 2, 3);
+        }
+        assertThat(stage.proposals).isEmpty();
     }
 
     @Test

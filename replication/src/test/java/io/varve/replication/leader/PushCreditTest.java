@@ -3,9 +3,11 @@ package io.varve.replication.leader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.replication.ReplicaSettings;
 import io.varve.replication.port.PushBudget;
 import io.varve.replication.port.ReplicationCounters.Reader;
 import io.varve.replication.protocol.PeerStream;
+import io.varve.storage.Durability;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -62,6 +64,14 @@ class PushCreditTest {
         assertThat(catchUp.usedBytes()).isPositive().isEqualTo(stage.view(3).inFlightBytes());
         stage.ack(3, 4);
         assertThat(catchUp.usedBytes()).isZero();
+    }
+
+    @Test
+    void aReadReservesTheLargestBatchOfItsTopic() {
+        lead();
+        stage.leader.configure(new ReplicaSettings(1, Durability.FLUSHED, false, 8 << 20, 1 << 26));
+        stage.streams(3, 0).streams(3, 0);
+        assertThat(catchUp.usedBytes()).isEqualTo(8 << 20);
     }
 
     @Test
