@@ -16,7 +16,6 @@ import io.varve.replication.protocol.ReplicaMessage.Truncate;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The leader's side of one follower in one leader epoch: opens sessions (P7), tells where to cut (P8), counts what is acknowledged, begins anew when
@@ -160,8 +159,8 @@ final class FollowerSession {
             sendCut();
         }
         if (!pace.isPrompt()) { // P23: neither a busy disk nor a pause of all disks is a stall of this follower.
-            AtomicLong latest = pusher.waitsForOthers() ? progress.writeNanos() : progress.flushNanos();
-            pace.notStalledUntil(epoch.acks.couldCommitWithout(node) ? latest.get() : nowNanos);
+            long latestNanos = pusher.waitsForOthers() ? progress.writeNanos : progress.flushNanos;
+            pace.notStalledUntil(epoch.acks.couldCommitWithout(node) ? latestNanos : nowNanos);
         }
         pace.look(hasAll(), nowNanos);
     }
@@ -331,10 +330,10 @@ final class FollowerSession {
         }
         long before = epoch.acks.countedEndOffset(node);
         if (ack.flushedEndOffset() > Math.max(firstOffset, epoch.acks.flushedEndOffset(node))) {
-            progress.flushNanos().set(nowNanos);
+            progress.flushNanos = nowNanos;
         }
         if (ack.writtenEndOffset() > Math.max(firstOffset, epoch.acks.writtenEndOffset(node))) {
-            progress.writeNanos().set(nowNanos);
+            progress.writeNanos = nowNanos;
         }
         epoch.acks.progress(node, ack.writtenEndOffset(), Math.min(ack.flushedEndOffset(), ack.writtenEndOffset()));
         long counted = epoch.acks.countedEndOffset(node);

@@ -1,20 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.port;
 
+import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** What all leaders of a node share for pushing to their followers. <i>Thread-safe.</i> */
 public final class NodePush {
     /** When a node last acknowledged a write and a flush, of any partition (P23). */
-    public record Progress(AtomicLong writeNanos, AtomicLong flushNanos) {}
+    public static final class Progress {
+        public volatile long writeNanos; // volatile: the leaders of all loops write and read it
+        public volatile long flushNanos; // volatile: as above
+
+        private Progress(long nowNanos) {
+            writeNanos = nowNanos;
+            flushNanos = nowNanos;
+        }
+    }
 
     private final CatchUps catchUps;
     private final PushBudget live;
     private final PushBudget catchUp;
     private final ReplicationCounters counters = new ReplicationCounters();
-    private final Map<Integer, Progress> progress = new ConcurrentHashMap<>();
+    private final Map<Integer, Progress> progress = new HashMap<>(); // guarded by this
 
     /**
      * @param liveBytes the budget for ISR members, and for batches from the tail cache
@@ -47,7 +54,7 @@ public final class NodePush {
         return counters;
     }
 
-    public Progress progress(int node, long nowNanos) {
-        return progress.computeIfAbsent(node, any -> new Progress(new AtomicLong(nowNanos), new AtomicLong(nowNanos)));
+    public synchronized Progress progress(int node, long nowNanos) {
+        return progress.computeIfAbsent(node, any -> new Progress(nowNanos));
     }
 }

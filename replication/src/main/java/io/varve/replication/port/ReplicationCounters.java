@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.port;
 
-import java.util.concurrent.atomic.AtomicLongArray;
 
 /** Counts the events of a node's partitions that explain slow replication. <i>Thread-safe.</i> */
 public final class ReplicationCounters {
@@ -20,22 +19,22 @@ public final class ReplicationCounters {
         SLOW_NODE
     }
 
-    private final AtomicLongArray missedBytes = new AtomicLongArray(Reader.values().length);
-    private final AtomicLongArray removals = new AtomicLongArray(Removal.values().length);
+    private final long[] missedBytes = new long[Reader.values().length]; // guarded by this
+    private final long[] removals = new long[Removal.values().length]; // guarded by this
 
-    public void missedTail(Reader reader, long bytes) {
-        missedBytes.addAndGet(reader.ordinal(), bytes);
+    public synchronized void missedTail(Reader reader, long bytes) {
+        missedBytes[reader.ordinal()] += bytes;
     }
 
-    public long missedBytes(Reader reader) {
-        return missedBytes.get(reader.ordinal());
+    public synchronized long missedBytes(Reader reader) {
+        return missedBytes[reader.ordinal()];
     }
 
-    public void removed(Removal reason) {
-        removals.incrementAndGet(reason.ordinal());
+    public synchronized void removed(Removal reason) {
+        removals[reason.ordinal()]++;
     }
 
-    public long removals(Removal reason) {
-        return removals.get(reason.ordinal());
+    public synchronized long removals(Removal reason) {
+        return removals[reason.ordinal()];
     }
 }

@@ -292,7 +292,7 @@ class IsrChangesTest {
     void shouldNotTakeABusyDiskThatFlushesOtherPartitionsForAStalledOne() {
         threeInSync().append(1).ack(2, 1).written(1);
         for (int i = 0; i < 10; i++) {
-            stage.push().progress(3, stage.now).flushNanos().set(stage.now);
+            stage.push().progress(3, stage.now).flushNanos = stage.now;
             stage.passAlive(500 * MILLIS, 2, 3);
         }
         assertThat(stage.proposals).isEmpty();
@@ -323,7 +323,7 @@ class IsrChangesTest {
         stage.push().live().open(3, () -> {}).acquire(1L << 30, 1L << 30);
         stage.append(1).ack(2, 1).written(1);
         for (int i = 0; i < 10; i++) {
-            stage.push().progress(3, stage.now).writeNanos().set(stage.now);
+            stage.push().progress(3, stage.now).writeNanos = stage.now;
             stage.passAlive(500 * MILLIS, 2, 3);
         }
         assertThat(stage.proposals).isEmpty();
