@@ -4,6 +4,7 @@ package io.varve.replication.leader;
 import static io.varve.replication.TestBatches.transactional;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.memory.StateMemory;
 import io.varve.record.CoordinatorPosition;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
@@ -15,6 +16,7 @@ import io.varve.replication.MemoryLog;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.TestBatches;
+import io.varve.replication.producer.ProducerMemory;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.Chunk;
 import io.varve.storage.Durability;
@@ -320,6 +322,18 @@ class LeaderTransactionsTest {
         commit();
         assertThat(results).hasSize(3).allMatch(Appended.class::isInstance);
         assertThat(producers.openTransaction(ID).firstOffset()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldRefuseANewProducerButNotACoordinatorWhenMemoryIsFull() { // P57
+        producers.chargeTo(ProducerMemory.of(new StateMemory(0), ProducerMemory.DEFAULT_MIN_IDLE), "t", false);
+        List<AppendResult> ofClient = append(TestBatches.idempotent(ID + 1, 0, 0, 1), Append.ANY_OFFSET);
+        List<AppendResult> ofCoordinator = new ArrayList<>();
+        leader.append(new Append(transactional(ID, 0, -1, 1), AckLevel.ALL, EPOCH, LATE, ofCoordinator::add), NOW, 0);
+        commit();
+
+        assertThat(reason(ofClient)).isEqualTo(RejectReason.THROTTLING_QUOTA_EXCEEDED);
+        assertThat(offset(ofCoordinator)).isZero();
     }
 
     @Test
