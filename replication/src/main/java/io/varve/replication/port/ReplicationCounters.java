@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.port;
 
-
 /** Counts the events of a node's partitions that explain slow replication. <i>Thread-safe.</i> */
 public final class ReplicationCounters {
     /** For whom batches were read from files because the tail cache did not have them. */
