@@ -80,9 +80,10 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
         if (isFinal) {
             session.close(Departure.LOST); // Q7: the member may have begun to work on what it leaves behind.
         }
+        // A detachment that ended the fetch is already queued for the event loop, and the response must follow it.
         var unused = acknowledged.thenAcceptBoth(
                 fetched,
-                (results, records) -> call.connection().execute(() -> {
+                (results, records) -> call.connection().network().enqueue(() -> {
                     int count =
                             results.size() + records.size() + session.failures().size();
                     Response response = new Response(sessions.lockMillis(key), count);
