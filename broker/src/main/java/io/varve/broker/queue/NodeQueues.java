@@ -104,7 +104,7 @@ public final class NodeQueues implements AutoCloseable {
         this.limits = limits;
         this.observers = observers;
         this.checked = image.get();
-        this.deadLetters = new DeadLetterWriter(data, peers, image, watch);
+        this.deadLetters = new DeadLetterWriter(data, peers, image, watch, coordinator.pool());
         this.budget = new PendingBudget(limits.pendingBytes(), coordinator.pool());
         this.workers = coordinator.pool().open(StateShare.QUEUES, "workers");
         this.cores = new LeaderCores(loop, new Host(), budget, limits.cores());

@@ -95,7 +95,7 @@ public final class ClusterNode implements AutoCloseable {
         var mqtt = new MqttStep(base, transactions::replica, disk, metrics);
         var coordinators = new CoordinatorSteps(groups, transactions, queues, mqtt);
         this.partitions = new PartitionsStep(base, push, coordinators, changes, () -> stopWanted, this::metadataLost);
-        var upkeep = new UpkeepStep(config, data, partitions, disk, health, tasks);
+        var upkeep = new UpkeepStep(config, data, partitions, disk, health, threads.stateMemory(), tasks);
         var scrub = new ScrubStep(config.storage().scrub(), data, metrics, tasks);
         var services = new ServicesStep(base, partitions, groups, changes, disk, health, metrics, loaded.settings());
         this.listeners = new ListenersStep(config, addresses, threads, services, certificate, access, calls);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
+import com.google.common.util.concurrent.MoreExecutors;
+import java.util.concurrent.Executor;
 
 import io.varve.memory.StateMemory;
 import io.varve.metadata.runtime.SteadyTimer;
@@ -90,9 +92,12 @@ final class ThreadsStep implements NodeStep {
         return (int) Math.max(1, Math.min(runtime.availableProcessors(), runtime.maxMemory() / HEAP_PER_CODEC_THREAD));
     }
 
-    /** Recompresses the batches of topics that set a compression type. */
-    ExecutorService codecs() {
-        return Objects.requireNonNull(codecs);
+    /** Recompresses the batches of topics that set a compression type. While the heap is nearly full, it runs one task at a time. */
+    Executor codecs() {
+        Executor parallel = Objects.requireNonNull(codecs);
+        Executor serial = MoreExecutors.newSequentialExecutor(parallel);
+        long wantedBytes = HEAP_PER_CODEC_THREAD / 2;
+        return task -> (stateMemory.workBytes(wantedBytes) < wantedBytes ? serial : parallel).execute(task);
     }
 
     NodePush push() {
@@ -153,7 +158,7 @@ final class ThreadsStep implements NodeStep {
         timer().shutdownNow();
         timer().awaitTermination(TIMER_STOP_SECONDS, TimeUnit.SECONDS);
         ThreadPools.stop("call", calls());
-        ThreadPools.stop("codec", codecs());
+        ThreadPools.stop("codec", Objects.requireNonNull(codecs));
         ThreadPools.stop("voter-note", voterNotes());
         control().close();
         network().close();

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
+import io.varve.memory.StateMemory;
 
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
@@ -29,6 +30,7 @@ final class UpkeepStep implements NodeStep {
     private final PartitionsStep partitions;
     private final DiskWatch disk;
     private final NodeHealth health;
+    private final StateMemory memory;
     private final SteadyTimer timer;
     /** Its own: a pass may take long, and sleeps between its steps. */
     private final SteadyTimer compactionTimer;
@@ -42,7 +44,9 @@ final class UpkeepStep implements NodeStep {
             PartitionsStep partitions,
             DiskWatch disk,
             NodeHealth health,
+            StateMemory memory,
             TaskWatch tasks) {
+        this.memory = memory;
         this.health = health;
         this.config = config;
         this.data = data;
@@ -85,7 +89,7 @@ final class UpkeepStep implements NodeStep {
 
     private void startCompaction() {
         CompactionConfig compaction = config.timers().compaction();
-        Compactor starting = new Compactor(compaction, partitions.partitions().table(), disk, InstantSource.system());
+        Compactor starting = new Compactor(compaction, partitions.partitions().table(), disk, memory, InstantSource.system());
         compactor = starting;
         compactionTimer.every("compaction", compaction.checkInterval(), starting::look);
     }

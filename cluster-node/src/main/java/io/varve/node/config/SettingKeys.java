@@ -275,7 +275,8 @@ final class SettingKeys {
             MIB,
             16 * GIB,
             "The heap memory for the key map of a compaction pass, which needs 30 bytes per key. A"
-                    + " partition with more keys is compacted in several passes. Raise it to need fewer passes.");
+                    + " partition with more keys is compacted in several passes. Raise it to need fewer passes."
+                    + " A pass takes at most half of the unused state memory, or else 4 MiB.");
     static final SettingKey<Long> SCRUB_RATE = bytes(
             "scrub.bytes.per.second",
             8 * MIB,

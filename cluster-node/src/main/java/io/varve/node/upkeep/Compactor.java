@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.upkeep;
+import io.varve.memory.StateMemory;
 
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.partition.HostedPartition;
@@ -42,13 +43,15 @@ public final class Compactor {
     private final CompactionConfig config;
     private final PartitionTable partitions;
     private final DiskWatch disk;
+    private final StateMemory memory;
     private final InstantSource clock;
     private final CountDownLatch stopped = new CountDownLatch(1);
 
-    public Compactor(CompactionConfig config, PartitionTable partitions, DiskWatch disk, InstantSource clock) {
+    public Compactor(CompactionConfig config, PartitionTable partitions, DiskWatch disk, StateMemory memory, InstantSource clock) {
         this.config = config;
         this.partitions = partitions;
         this.disk = disk;
+        this.memory = memory;
         this.clock = clock;
     }
 
@@ -139,7 +142,7 @@ public final class Compactor {
                     highWatermark,
                     stable.lastStableOffset(),
                     id -> Arrays.binarySearch(producerIds, id) >= 0,
-                    config.keyMapBytes());
+                    memory.workBytes(config.keyMapBytes()));
         });
     }
 
@@ -165,7 +168,7 @@ public final class Compactor {
                 report.complete()
                         ? ""
                         : "; the pass ended after " + report.keys()
-                                + " keys, at the limit of compaction.key.map.bytes or at an undecided transaction, so another pass follows");
+                                + " keys, at the limit of compaction.key.map.bytes or of the free heap, or at an undecided transaction, so another pass follows");
         if (report.records().withoutKey() > 0) {
             LOG.warn(
                     "partition {}: {} records below offset {} have no key, so compaction never removes them;"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.partition;
+import io.varve.memory.StateMemory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -95,7 +96,7 @@ class CompactionOfTransactionsTest {
                 new CompactionConfig(Duration.ofSeconds(1), 1 << 30, 1 << 20),
                 table,
                 disk,
-                InstantSource.fixed(Instant.ofEpochMilli(5000)));
+                StateMemory.unbounded(), InstantSource.fixed(Instant.ofEpochMilli(5000)));
     }
 
     @AfterEach

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.partition;
+import io.varve.memory.StateMemory;
 
 import static org.awaitility.Awaitility.await;
 
@@ -257,7 +258,7 @@ final class ReplicaSet implements AutoCloseable {
                             new CompactionConfig(Duration.ofSeconds(1), 1 << 30, 1 << 20),
                             table,
                             disk,
-                            InstantSource.fixed(Instant.ofEpochMilli(nowMillis)))
+                            StateMemory.unbounded(), InstantSource.fixed(Instant.ofEpochMilli(nowMillis)))
                     .look();
         }
 

@@ -25,6 +25,9 @@ public final class StateMemory {
     /** Each share is guaranteed this fraction of the pool. */
     private static final int GUARANTEE_DIVISOR = 32;
 
+    /** What {@link #workBytes} grants when the pool is full. The heap outside the pool has room for it. */
+    private static final long WORK_BYTES_MIN = 4 << 20;
+
     private static final int HOLDERS_NAMED = 3;
     private static final StateShare[] SHARES = StateShare.values();
 
@@ -114,6 +117,15 @@ public final class StateMemory {
     /** The part of the used bytes that is reserved for a failover, and takes no heap yet. */
     public long reservedBytes() {
         return reservedBytes.get();
+    }
+
+    /**
+     * Returns how much of the wanted heap a task may take that also works with less, such as a compaction pass. The task is not charged, so it
+     * causes no refusal; it gets at most half of what stored state leaves unused.
+     */
+    public long workBytes(long wantedBytes) {
+        long unusedBytes = limitBytes - usedBytes() + reservedBytes();
+        return Math.min(wantedBytes, Math.max(WORK_BYTES_MIN, unusedBytes / 2));
     }
 
     /** The size of the pool. */

@@ -28,6 +28,20 @@ class StateMemoryTest {
     }
 
     @Test
+    void aTaskGetsLessHeapAsStoredStateFillsThePoolButNeverNone() {
+        StateMemory pool = new StateMemory(176 << 20);
+        assertThat(pool.workBytes(32 << 20)).isEqualTo(32 << 20);
+
+        var groups = pool.open(GROUPS, "shard");
+        groups.set(156 << 20);
+        assertThat(pool.workBytes(32 << 20)).isEqualTo(10 << 20);
+
+        groups.set(180 << 20);
+        assertThat(pool.workBytes(32 << 20)).isEqualTo(4 << 20);
+        assertThat(pool.workBytes(1 << 20)).isEqualTo(1 << 20);
+    }
+
+    @Test
     void closingAnAccountReturnsItsBytesToAllShares() {
         var account = memory.open(GROUPS, "shard");
         account.add(2000);

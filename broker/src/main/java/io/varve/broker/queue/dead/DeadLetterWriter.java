@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue.dead;
+import io.varve.memory.StateMemory;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.varve.broker.data.DataPlane;
@@ -49,7 +50,7 @@ public final class DeadLetterWriter {
     /** How many batches are read and built at the same time. Each core has one request at most, which waits its turn. */
     private static final int READERS_MAX = 4;
 
-    /** No batch is sent while this many bytes are in flight. */
+    /** No batch is sent while this many bytes are in flight, or fewer if the heap is full. */
     private static final long IN_FLIGHT_BYTES_MAX = 32 << 20;
 
     /** The limit for one read, for appending, and for a producer id. */
@@ -62,14 +63,15 @@ public final class DeadLetterWriter {
     private final PeerCalls peers;
     private final Supplier<MetadataImage> image;
     private final ImageWatch watch;
+    private final StateMemory memory;
     private final Duration planTime;
     private final Duration readTimeout;
     private final AtomicLong inFlightBytes = new AtomicLong();
     private final Map<CompletableFuture<Void>, Runnable> waiting = new LinkedHashMap<>(); // guarded by this
     private int readers; // guarded by this
 
-    public DeadLetterWriter(DataPlane plane, PeerCalls peers, Supplier<MetadataImage> image, ImageWatch watch) {
-        this(plane, peers, image, watch, PLAN_TIME, STEP_TIMEOUT);
+    public DeadLetterWriter(DataPlane plane, PeerCalls peers, Supplier<MetadataImage> image, ImageWatch watch, StateMemory memory) {
+        this(plane, peers, image, watch, memory, PLAN_TIME, STEP_TIMEOUT);
     }
 
     DeadLetterWriter(
@@ -77,9 +79,11 @@ public final class DeadLetterWriter {
             PeerCalls peers,
             Supplier<MetadataImage> image,
             ImageWatch watch,
+            StateMemory memory,
             Duration planTime,
             Duration readTimeout) {
         this.watch = watch;
+        this.memory = memory;
         this.planTime = planTime;
         this.readTimeout = readTimeout;
         this.plane = plane;
@@ -242,11 +246,12 @@ public final class DeadLetterWriter {
     }
 
     private CompletableFuture<ForwardBatchResponse> send(int leader, ForwardBatchRequest request, long othersBytes) {
-        if (othersBytes >= IN_FLIGHT_BYTES_MAX) {
+        long limitBytes = memory.workBytes(IN_FLIGHT_BYTES_MAX);
+        if (othersBytes >= limitBytes) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
                     "the node has " + othersBytes + " bytes of dead letters in flight, and the limit is "
-                            + IN_FLIGHT_BYTES_MAX,
+                            + limitBytes,
                     "if this persists, check the dead-letter topics with: varve cluster health");
         }
         if (leader == peers.self()) {

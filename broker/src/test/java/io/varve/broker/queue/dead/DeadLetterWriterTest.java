@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue.dead;
+import io.varve.memory.StateMemory;
 
 import static io.varve.broker.fixture.TestProducer.refusal;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -121,7 +122,7 @@ class DeadLetterWriterTest {
             last = writer.plan(SOURCE, "dlq", dead(offset), last).join();
             writer.copy(SOURCE, last, dead(offset)).join();
         }
-        new DeadLetterWriter(node.plane, peers, node.image, watch)
+        new DeadLetterWriter(node.plane, peers, node.image, watch, StateMemory.unbounded())
                 .copy(SOURCE, first, dead(0, 1))
                 .join();
 
@@ -332,7 +333,7 @@ class DeadLetterWriterTest {
         node.fill(1, 1, 10);
         SilentPeers silent = new SilentPeers();
         DeadLetterBatch batch = writer.plan(SOURCE, "dlq", dead(0), null).join();
-        var copy = new DeadLetterWriter(node.plane, silent, node.image, watch).copy(SOURCE, batch, dead(0));
+        var copy = new DeadLetterWriter(node.plane, silent, node.image, watch, StateMemory.unbounded()).copy(SOURCE, batch, dead(0));
         silent.called.join();
 
         PartitionImage before = node.image.get().partition(target, 0).orElseThrow();
@@ -347,7 +348,7 @@ class DeadLetterWriterTest {
     }
 
     private DeadLetterWriter writer(Duration planTime, Duration readTimeout) {
-        return new DeadLetterWriter(node.plane, peers, node.image, watch, planTime, readTimeout);
+        return new DeadLetterWriter(node.plane, peers, node.image, watch, StateMemory.unbounded(), planTime, readTimeout);
     }
 
     private UUID target(int leader, Map<String, String> configs) throws Exception {
