@@ -81,6 +81,7 @@ final class MqttSessionExplanation {
             checkTakeover();
         }
         checkSubscriptions();
+        checkLosses();
         if (access.isEnforcing() && !session.getAddress().isEmpty()) { // An ACL may depend on the address.
             checkAcls(access.rules());
         }
@@ -136,6 +137,23 @@ final class MqttSessionExplanation {
                             ? "connect more members, and check that they acknowledge their messages"
                             : "if this age keeps rising, check that the client reads and acknowledges its messages, and"
                                     + " check its quota with `varve quota list`"));
+        }
+    }
+
+    private void checkLosses() {
+        if (described.getRefusedSubscriptions() > 0) {
+            response.addProblems(finding(
+                    "MQTT_SUBSCRIPTION_REFUSED",
+                    "the node has refused " + count(described.getRefusedSubscriptions(), "subscription")
+                            + " of this session, at the limit of " + described.getSubscriptionLimit(),
+                    "raise that limit or use wildcards, and then reconnect the client with a clean start"));
+        }
+        if (described.getDroppedMessages() > 0) {
+            response.addNotices(finding(
+                    "MQTT_MESSAGES_DROPPED",
+                    "the session has lost " + count(described.getDroppedMessages(), "message")
+                            + " of QoS 0, because its client read more slowly than they arrived",
+                    "make the client faster, narrow its filters, or publish and subscribe with QoS 1"));
         }
     }
 

@@ -293,6 +293,18 @@ class MqttDiagnosticsTest {
         assertThat(problem("lamp", "MQTT_SUBSCRIPTION_DENIED").getNextStep()).startsWith("remove the ACL");
     }
 
+    @Test
+    void shouldReportRefusedSubscriptionsAndDroppedMessages() {
+        useMqtt();
+        session.setRefusedSubscriptions(50).setSubscriptionLimit("mqtt.max.subscriptions, which is 100");
+        session.setDroppedMessages(7);
+
+        assertThat(problem("lamp", "MQTT_SUBSCRIPTION_REFUSED").getMessage())
+                .contains("50 subscriptions", "mqtt.max.subscriptions, which is 100");
+        assertThat(only("MQTT_MESSAGES_DROPPED", explain("lamp").getNoticesList()).getMessage())
+                .contains("7 messages");
+    }
+
     private void useMqtt() {
         data.image.topic(MqttNode.STATE_TOPIC).partition(MqttNode.STATE_TOPIC, 2, List.of(1, 2), List.of(1, 2));
         route("#", TestDataPlane.NAME, Direction.BOTH);

@@ -70,10 +70,10 @@ final class MqttKeys {
             "mqtt.max.subscriptions",
             CORES.subscriptionsPerSession(),
             1,
-            1000,
+            Integer.MAX_VALUE,
             "subscriptions",
             "The maximum number of subscriptions of one session. Further subscriptions are refused. Use the same"
-                    + " value on every node.");
+                    + " value on every node.").withDefaultNote("no limit");
     private static final SettingKey<Integer> RETAINED_MESSAGES = whole(
                     "mqtt.max.retained.messages",
                     count(CORES.retainedMessages(), HEAP_BYTES),

@@ -32,6 +32,7 @@ public final class MqttMetrics implements DeviceObserver, MqttObserver {
     private final Counter[] disconnects; // by ordinal
     private final Counter[] listenerDrops;
     private final Counter[] coreDrops;
+    private final Counter refusedSubscriptions;
     private final Counter scanBytes;
     private final Timer publishTimes;
 
@@ -50,6 +51,9 @@ public final class MqttMetrics implements DeviceObserver, MqttObserver {
                 Disconnect.values());
         listenerDrops = byReason(registry, DROPPED, DROPPED_HELP, DeviceObserver.Drop.values());
         coreDrops = byReason(registry, DROPPED, DROPPED_HELP, MqttObserver.Drop.values());
+        refusedSubscriptions = Counter.builder("varve.mqtt.refused.subscriptions")
+                .description("MQTT subscriptions of this node's clients that a limit, an ACL or a route has refused.")
+                .register(registry);
         scanBytes = Counter.builder("varve.mqtt.scan.bytes")
                 .description("Bytes of records that this node has examined for MQTT sessions with a long backlog.")
                 .register(registry);
@@ -108,6 +112,11 @@ public final class MqttMetrics implements DeviceObserver, MqttObserver {
     @Override
     public void dropped(MqttObserver.Drop reason, long messages) {
         coreDrops[reason.ordinal()].increment((double) messages);
+    }
+
+    @Override
+    public void subscriptionsRefused(int count) {
+        refusedSubscriptions.increment(count);
     }
 
     @Override

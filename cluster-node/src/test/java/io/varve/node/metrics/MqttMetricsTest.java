@@ -36,6 +36,7 @@ class MqttMetricsTest {
         mqtt.delivered(1);
         mqtt.dropped(DeviceObserver.Drop.TOO_LARGE);
         mqtt.dropped(MqttObserver.Drop.RETENTION, 40);
+        mqtt.subscriptionsRefused(3);
         mqtt.scanned(512);
 
         assertThat(node.scrape().lines())
@@ -48,7 +49,8 @@ class MqttMetricsTest {
                         "varve_mqtt_publish_duration_seconds_bucket{le=\"0.005\"} 1",
                         "varve_mqtt_dropped_total{reason=\"too_large\"} 1.0",
                         "varve_mqtt_dropped_total{reason=\"retention\"} 40.0",
-                        "varve_mqtt_scan_bytes_total 512.0");
+                        "varve_mqtt_refused_subscriptions_total 3.0",
+"varve_mqtt_scan_bytes_total 512.0");
         assertThat(node.traffic().getMqtt())
                 .extracting(MqttTraffic::getConnections, MqttTraffic::getPublished, MqttTraffic::getDelivered)
                 .containsExactly(1, 1L, 2L);

@@ -114,21 +114,6 @@ class DropsTest {
         assertThat(cluster.loggedPayloads()).hasSize(2).endsWith("later");
     }
 
-    @Test
-    void shouldDropOnlyQosZeroForASubscriberThatDoesNotAcknowledge() {
-        subscriber.acknowledges = false;
-        List<String> payloads = publishNumbers(60, 1);
-        publishNumbers(5, 0);
-        assertThat(subscriber.received).hasSize(subscriber.connect.getReceiveMaximum());
-
-        subscriber.acknowledges = true;
-        subscriber.received.forEach(one -> subscriber.send(new FromDevice.Done(one.packetId())));
-        cluster.run(3000);
-
-        assertThat(subscriber.payloads()).isEqualTo(payloads);
-        assertThat(cluster.dropped).isEqualTo(Map.of(Drop.SLOW_SUBSCRIBER, 5L));
-    }
-
     private static String inShard(String prefix) {
         return TestCluster.keyOf(prefix, 0, TestCluster.NODES);
     }

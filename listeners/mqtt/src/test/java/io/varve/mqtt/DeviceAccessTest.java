@@ -112,6 +112,7 @@ class DeviceAccessTest {
         TestClient client = node.connect(ANN)
                 .send("82[0001 [] '#' 00 'a/+' 02 '$SYS/#' 00 '$share/g/a' 01]")
                 .expect("90[0001 [] 87 02 87 01]");
+        assertThat(node.refusedSubscriptions).hasValue(2);
         node.session().emit(delivery(1, 1, message("a/b", 0)));
         client.expect("32['a/b' 0001 []]");
         security.deny("ann", Operation.OPERATION_READ, Resource.RESOURCE_MQTT_TOPIC, "a/b");

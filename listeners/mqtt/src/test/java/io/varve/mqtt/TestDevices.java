@@ -26,6 +26,7 @@ final class TestDevices implements DeviceObserver, AutoCloseable {
     final TestSessions sessions = new TestSessions();
     final Queue<DeviceObserver.Disconnect> disconnects = new ConcurrentLinkedQueue<>();
     final Queue<DeviceObserver.Drop> drops = new ConcurrentLinkedQueue<>();
+    final AtomicInteger refusedSubscriptions = new AtomicInteger();
     final StateMemory memory = new StateMemory(1L << 30);
     final TestDataPlane data;
     Devices devices;
@@ -94,6 +95,11 @@ final class TestDevices implements DeviceObserver, AutoCloseable {
     @Override
     public void dropped(DeviceObserver.Drop reason) {
         drops.add(reason);
+    }
+
+    @Override
+    public void subscriptionsRefused(int count) {
+        refusedSubscriptions.addAndGet(count);
     }
 
     @Override

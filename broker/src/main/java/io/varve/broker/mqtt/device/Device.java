@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.mqtt.device;
+import io.varve.broker.security.ClientText;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 
 import static java.util.Objects.requireNonNull;
 
@@ -26,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #flush}. <i>Confined to the connection's event loop.</i>
  */
 public final class Device {
+    private static final Logger LOG = LoggerFactory.getLogger(Device.class);
     private static final int UNANSWERED_BYTES_MAX = 1 << 20;
 
     /** The same while the produce budget is above its soft limit. */
@@ -153,6 +157,14 @@ public final class Device {
         hold(requestBytes);
         send(new FromDevice.Subscribe(packetId, allowed));
         return denied;
+    }
+
+    /** Counts and logs a SUBACK's refusals, which many clients ignore. */
+    public void subscriptionsRefused(int count, String why) {
+        devices.observer().subscriptionsRefused(count);
+        if (devices.mayLogRefusal()) {
+            LOG.warn("refused {} subscriptions of the MQTT client \"{}\": {}", count, ClientText.escaped(clientId(), 100), why);
+        }
     }
 
     public void unsubscribe(int packetId, List<String> filters) {

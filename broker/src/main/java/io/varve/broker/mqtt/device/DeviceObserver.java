@@ -41,4 +41,7 @@ public interface DeviceObserver {
     default void delivered(int qos) {}
 
     default void dropped(Drop reason) {}
+
+    /** A SUBACK has refused this many subscriptions, for any reason. */
+    default void subscriptionsRefused(int count) {}
 }

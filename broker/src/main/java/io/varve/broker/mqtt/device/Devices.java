@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.mqtt.device;
+import java.util.concurrent.atomic.AtomicLong;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.data.DataPlane;
@@ -37,6 +38,8 @@ public final class Devices {
     /** Connections may exceed a full share by this fraction of the pool, so that devices can return to their sessions. */
     private static final int OVERDRAFT_DIVISOR = 16;
 
+    private static final long LOG_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
+
     final DeviceSessions sessions;
     final Supplier<MetadataImage> image;
     final MemoryBudget produceBudget;
@@ -51,6 +54,7 @@ public final class Devices {
     private final DeviceBuffers input;
     private final DeviceBuffers output;
     private final AtomicInteger sockets = new AtomicInteger();
+    private final AtomicLong refusalLoggedNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
 
     public Devices(
             DeviceLimits limits,
@@ -129,6 +133,13 @@ public final class Devices {
                     "the node has reached its limit of " + limits.connections()
                             + " MQTT connections: use another node, or raise mqtt.max.connections");
         }
+    }
+
+    /** Returns true at most once in each interval. */
+    boolean mayLogRefusal() {
+        long now = System.nanoTime();
+        long last = refusalLoggedNanos.get();
+        return now - last >= LOG_INTERVAL_NANOS && refusalLoggedNanos.compareAndSet(last, now);
     }
 
     private long overdraftBytes() {

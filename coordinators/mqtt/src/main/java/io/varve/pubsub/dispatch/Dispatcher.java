@@ -219,7 +219,9 @@ public final class Dispatcher {
         private void add(Page.Item item) {
             try {
                 LoggedMessage message = item.message(request.getPosition());
-                if (request.getKind() != Kind.KIND_SCAN || message.getMessage().getQos() > 0) { // M9
+                if (request.getKind() != Kind.KIND_SCAN
+                        || message.getMessage().getQos() > 0
+                        || (request.hasQosZeroOffset() && item.offset >= request.getQosZeroOffset())) { // M9
                     response.addMessages(message);
                     bytes += message.getSerializedSize();
                 }

@@ -24,5 +24,5 @@ public record MqttLimits(
         long sessionBytes) {
     /** The limits for a heap of 256 MiB. */
     public static final MqttLimits DEFAULT =
-            new MqttLimits(50_000, 100, 100_000, 32 << 20, 500_000, 16 << 20, 64 << 20, 48 << 20);
+            new MqttLimits(50_000, Integer.MAX_VALUE, 100_000, 32 << 20, 500_000, 16 << 20, 64 << 20, 48 << 20);
 }

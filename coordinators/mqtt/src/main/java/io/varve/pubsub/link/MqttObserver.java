@@ -9,7 +9,7 @@ public interface MqttObserver {
     enum Drop {
         /** A QoS 0 publish could not be appended at the first attempt. */
         UNAVAILABLE,
-        /** A QoS 0 message found a subscriber's queue full. */
+        /** A QoS 0 message was skipped because its subscriber's socket stayed full. */
         SLOW_SUBSCRIBER,
         /** The message expiry interval passed before the first delivery. */
         EXPIRED,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.route;
+import java.util.ArrayList;
 
 import io.varve.proto.MqttFilters;
 import java.util.HashMap;
@@ -125,6 +126,36 @@ public final class FilterTrie<V> {
         int end = slash < 0 ? name.length() : slash;
         found = union(found, match(node.children.get(name.substring(from, end)), name, end + 1));
         return wildcards ? union(found, match(node.children.get("+"), name, end + 1)) : found;
+    }
+
+    /** Returns the filters that match a name. */
+    public List<String> filtersMatching(String name) {
+        List<String> filters = new ArrayList<>();
+        collect(root, MqttFilters.levels(name), new ArrayList<>(), filters);
+        return filters;
+    }
+
+    /** @param path the levels of the filter that lead to the node */
+    private void collect(Node<V> node, String[] levels, List<String> path, List<String> filters) {
+        int depth = path.size();
+        boolean wildcards = depth > 0 || !levels[0].startsWith("$");
+        if (wildcards && node.children.containsKey("#")) {
+            filters.add(depth == 0 ? "#" : String.join("/", path) + "/#");
+        }
+        if (depth == levels.length) {
+            if (!node.values.isEmpty()) {
+                filters.add(String.join("/", path));
+            }
+            return;
+        }
+        for (String level : wildcards ? List.of(levels[depth], "+") : List.of(levels[depth])) {
+            Node<V> child = node.children.get(level);
+            if (child != null) {
+                path.add(level);
+                collect(child, levels, path, filters);
+                path.remove(depth);
+            }
+        }
     }
 
     private Set<V> union(Set<V> first, Set<V> second) {

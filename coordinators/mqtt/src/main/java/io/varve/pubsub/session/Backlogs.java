@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
+import io.varve.proto.v1.MqttSubscription;
 
 import static java.util.Objects.requireNonNull;
 
@@ -50,12 +51,30 @@ final class Backlogs {
             push(session, ref, atMostOnce);
             return true;
         }
-        if (atMostOnce) {
-            shard.cores.observer().dropped(MqttObserver.Drop.SLOW_SUBSCRIBER, 1);
-        } else {
-            session.scans.putIfAbsent(ref.partition(), ref.offset());
+        session.scans.putIfAbsent(ref.partition(), ref.offset());
+        long lost = atMostOnce ? session.qosZero.defer(ref, shard.cores.steadyMillis()) : 0;
+        if (lost > 0) {
+            shard.cores.observer().dropped(MqttObserver.Drop.SLOW_SUBSCRIBER, lost);
         }
         return false;
+    }
+
+    /** M9: a new connection gets no message of QoS 0 that the feeds have matched before. */
+    void skipQosZero(Session session) {
+        session.qosZero.clear();
+        for (DataPartition partition : session.scans.keySet()) {
+            Feed feed = shard.feeds.of(partition);
+            if (feed != null) {
+                session.qosZero.skipTo(partition, feed.position);
+            }
+        }
+    }
+
+    private static long qosZeroOffset(Session session, DataPartition partition) {
+        Attachment to = session.attachment;
+        return to != null && !to.accepted
+                ? Long.MAX_VALUE
+                : Math.max(session.liveOffset(partition), session.qosZero.firstOffset(partition));
     }
 
     private void push(Session session, Ref ref, boolean atMostOnce) {
@@ -84,6 +103,7 @@ final class Backlogs {
         removeIf(session, one -> true);
         session.inFlight.clear();
         session.scans.clear();
+        session.qosZero.clear();
         session.marks.clear();
         session.retained.clear();
         session.generation++;
@@ -95,6 +115,7 @@ final class Backlogs {
             removeIf(
                     session,
                     one -> one.ref().partition().equals(partition) && one.ref().offset() >= endOffset);
+            session.qosZero.scanEnded(partition);
             session.marks.computeIfPresent(partition, (unused, offset) -> Math.min(offset, endOffset));
             session.scans.computeIfPresent(partition, (unused, offset) -> Math.min(offset, endOffset));
             for (Session.Subscription subscription : session.subscriptions.values()) {
@@ -171,13 +192,15 @@ final class Backlogs {
         DataPartition partition = behind.get(Math.floorMod(session.scanTurn++, behind.size()));
         if (shard.cores.view().routes().outwardOf(partition.topicId()).isEmpty()) {
             session.scans.remove(partition);
+            session.qosZero.scanEnded(partition);
             shard.writer.changed(session);
             shard.deliveries.wake(session); // It may be behind in other partitions.
             return;
         }
         ReadMessages.Builder read = ReadMessages.newBuilder()
                 .setKind(ReadMessages.Kind.KIND_SCAN)
-                .setMaxMessages(Math.min(FETCH_MAX, room(session)));
+                .setMaxMessages(Math.min(FETCH_MAX, room(session)))
+                .setQosZeroOffset(qosZeroOffset(session, partition));
         session.subscriptions.values().stream()
                 .filter(session::matchesItself)
                 .forEach(one -> read.addFilters(one.filter()));
@@ -193,14 +216,21 @@ final class Backlogs {
         shard.countDeleted(response.getDeletedOffsets());
         for (LoggedMessage message : response.getMessagesList()) {
             Ref ref = new Ref(partition, message.getPosition().getOffset());
-            if (Session.qosOf(message.getMessage(), session.matching(ref, message.getMessage())) > 0) {
-                shard.host.payloads().put(ref, message.getMessage());
-                push(session, ref, false);
+            List<MqttSubscription> matching = session.matching(ref, message.getMessage());
+            boolean atMostOnce = Session.qosOf(message.getMessage(), matching) == 0;
+            if (matching.isEmpty() || (atMostOnce && ref.offset() < qosZeroOffset(session, partition))) { // M9
+                continue;
             }
+            if (atMostOnce) {
+                session.qosZero.found(partition);
+            }
+            shard.host.payloads().put(ref, message.getMessage());
+            push(session, ref, atMostOnce);
         }
         Feed feed = shard.feeds.of(partition);
         if (feed != null && response.getOffset() >= feed.position) {
             session.scans.remove(partition);
+            session.qosZero.scanEnded(partition);
             session.marks.put(partition, response.getOffset());
         } else {
             session.scans.put(partition, response.getOffset());

@@ -34,7 +34,7 @@ final class Deliveries {
             boolean atMostOnce = match.qos() == 0;
             if (match.subscriptions().isEmpty()
                     || ref.offset() < session.marks.getOrDefault(ref.partition(), 0L)
-                    || (atMostOnce && !isLive(session, ref))) {
+                    || (atMostOnce && ref.offset() < session.liveOffset(ref.partition()))) { // M9
                 continue;
             }
             if (to != null
@@ -55,14 +55,6 @@ final class Deliveries {
         if (kept) {
             shard.host.payloads().put(ref, message);
         }
-    }
-
-    /** M9: QoS 0 goes only to connected clients, and not from the part of the log that may have been delivered before. */
-    private static boolean isLive(Session session, Ref ref) {
-        if (session.group != null) {
-            return session.group.isLive(ref);
-        }
-        return session.attachment != null && ref.offset() >= session.attachment.channel.liveFrom.get(ref.partition());
     }
 
     boolean canSend(Attachment to, int qos) {
@@ -86,6 +78,9 @@ final class Deliveries {
         }
         if (match.qos() == 0) {
             to.unwrittenBytes += match.bytes();
+            if (to.unwrittenBytes >= UNWRITTEN_BYTES_MAX) {
+                to.session.qosZero.blocked(shard.cores.steadyMillis());
+            }
             to.channel.deliver(to.packet(0), match.flags(0, retained), match.message());
             return false;
         }
@@ -161,6 +156,15 @@ final class Deliveries {
         return true;
     }
 
+    /** The socket has taken this many bytes of QoS 0. It counts as full until it has taken half of its window. */
+    void written(Attachment from, long bytes) {
+        from.unwrittenBytes = Math.max(0, from.unwrittenBytes - bytes);
+        if (from.unwrittenBytes < UNWRITTEN_BYTES_MAX / 2) {
+            from.session.qosZero.unblocked();
+        }
+        wake(from.session);
+    }
+
     void received(Attachment from, int packetId) {
         Session.InFlight delivery = from.session.inFlight.get(packetId);
         if (delivery != null && delivery.qos == 2) {
@@ -188,6 +192,7 @@ final class Deliveries {
 
     /** Sends the open deliveries again, except those that this connection already has. */
     void resume(Attachment to) {
+        shard.backlogs.skipQosZero(to.session);
         to.session.inFlight.keySet().stream()
                 .filter(id -> !to.sent.containsKey(id))
                 .forEach(to.unsent::add);

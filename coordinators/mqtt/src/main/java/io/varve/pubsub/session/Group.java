@@ -45,10 +45,6 @@ final class Group {
         clientIds.forEach(id -> members.put(id, new Member(id)));
     }
 
-    boolean isLive(Ref ref) {
-        return ref.offset() >= liveFrom.get(ref.partition());
-    }
-
     Stream<Ref> leased() {
         return members.values().stream().flatMap(member -> member.leased.stream());
     }

@@ -25,7 +25,10 @@ import java.util.Set;
 /** Coordinates the shared subscriptions whose filters belong to this shard. A group is a session without a connection, whose members pull its matches. */
 final class Groups {
     private static final int MEMBERS_MAX = 1000;
-    private static final int LEASED_MAX = 16;
+
+    /** A member's window normally ends its leases earlier. */
+    private static final int LEASED_MAX = 1024;
+
     private static final int RESPONSE_BYTES = 256 << 10;
     private static final long LEASE_MILLIS = 15_000;
     private static final long VERIFY_MILLIS = 60_000;
@@ -175,7 +178,10 @@ final class Groups {
         }
         responses.forEach((member, response) -> answer(group, member, response));
         if (!turn.isEmpty()) {
+            session.qosZero.unblocked();
             shard.backlogs.scan(session);
+        } else if (!session.pending.isEmpty()) {
+            session.qosZero.blocked(shard.cores.steadyMillis());
         }
     }
 

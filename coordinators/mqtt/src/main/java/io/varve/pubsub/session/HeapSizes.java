@@ -9,7 +9,7 @@ final class HeapSizes {
     static final int INTENT_BYTES = 256;
 
     /** A session without its client id, subscriptions, will and deliveries. */
-    static final int SESSION_BYTES = 1_100;
+    static final int SESSION_BYTES = 1_200;
 
     static final int ATTACHMENT_BYTES = 450;
     static final int PENDING_BYTES = 56;

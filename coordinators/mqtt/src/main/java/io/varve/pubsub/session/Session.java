@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
+import io.varve.pubsub.route.FilterTrie;
+import java.util.Objects;
+import java.util.Collection;
 
 import com.google.protobuf.ByteString;
 import io.varve.proto.MqttFilters;
@@ -21,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The state of one client id, or of one shared subscription's group. */
 final class Session {
+    /** Comparing a name with this many filters is faster than a search in the shard's trie. */
+    private static final int COMPARED_SUBSCRIPTIONS_MAX = 4;
+
     /** @param starts the first offsets that can match (M7) */
     record Subscription(MqttSubscription options, Offsets starts) {
         String filter() {
@@ -51,6 +57,8 @@ final class Session {
         }
     }
 
+    private final FilterTrie<Session> filters;
+
     final String clientId;
     final Map<String, Subscription> subscriptions = new LinkedHashMap<>(2);
     final Map<Integer, InFlight> inFlight = new LinkedHashMap<>(2);
@@ -62,6 +70,7 @@ final class Session {
     /** The offset after the session's last match, until the shard's stored position has reached it. */
     final Map<DataPartition, Long> marks = new TreeMap<>();
 
+    final QosZeroBacklog qosZero = new QosZeroBacklog();
     final Map<Integer, Intent> intents = new TreeMap<>();
     final List<RetainedCursor> retained = new ArrayList<>(0);
 
@@ -85,6 +94,10 @@ final class Session {
     /** The same for {@link HeapSizes#ofDeliveries}. */
     int countedDeliveryBytes;
 
+    long refusedSubscriptions;
+    /** Names the limit that refused the last subscription. */
+    String subscriptionLimit = "";
+
     int scanTurn;
     int lastPacketId;
     long deadlineMillis = Long.MAX_VALUE; // of the will or the expiry, on the wall clock
@@ -103,8 +116,10 @@ final class Session {
     ByteString writtenDelivery = ByteString.EMPTY; // serialized, because the parsed form is several times larger
     boolean deliveryWritten;
 
-    Session(String clientId) {
+    /** @param filters the filters of all sessions of the shard */
+    Session(String clientId, FilterTrie<Session> filters) {
         this.clientId = clientId;
+        this.filters = filters;
     }
 
     /** A member gets the messages of a shared subscription from its group, and does not match them itself. */
@@ -122,10 +137,29 @@ final class Session {
         return bytes;
     }
 
+    /** M9: returns the offset from which a match of QoS 0 is delivered. What is below it may have been delivered before. */
+    long liveOffset(DataPartition partition) {
+        if (group != null) {
+            return group.liveFrom.get(partition);
+        }
+        return attachment == null ? Long.MAX_VALUE : attachment.channel.liveFrom.get(partition);
+    }
+
+    /** Returns the subscriptions that may match a name. With many subscriptions, the cost does not depend on their number. */
+    private Collection<Subscription> candidates(String name) {
+        if (subscriptions.size() <= COMPARED_SUBSCRIPTIONS_MAX) {
+            return subscriptions.values();
+        }
+        return filters.filtersMatching(name).stream()
+                .map(subscriptions::get)
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
     /** Returns the subscriptions that a record matches. */
     List<MqttSubscription> matching(Ref ref, MqttMessage message) {
         List<MqttSubscription> found = new ArrayList<>(1);
-        for (Subscription subscription : subscriptions.values()) {
+        for (Subscription subscription : candidates(message.getTopic())) {
             if (matchesItself(subscription)
                     && ref.offset() >= subscription.starts().get(ref.partition())
                     && !(subscription.options().getNoLocal()
@@ -139,7 +173,7 @@ final class Session {
 
     /** Returns the subscriptions that get a retained message with this QoS. Such a message precedes their start. */
     List<MqttSubscription> matchingRetained(MqttMessage message, int qos) {
-        return subscriptions.values().stream()
+        return candidates(message.getTopic()).stream()
                 .filter(one -> matchesItself(one) && MqttFilters.matches(one.filter(), message.getTopic()))
                 .map(Subscription::options)
                 .filter(options -> Math.min(options.getQos(), message.getQos()) == qos)

@@ -54,6 +54,9 @@ final class SessionReports {
                 .setShard(shard.number)
                 .setCoordinator(shard.cores.peers().nodeId())
                 .addAllBacklogs(backlogs.values())
+                .setDroppedMessages(session.qosZero.dropped())
+                .setRefusedSubscriptions(session.refusedSubscriptions)
+                .setSubscriptionLimit(session.subscriptionLimit)
                 .setLastDisconnect(stored.getLastDisconnect())
                 .setReceiveMaximum(session.attachment == null ? 0 : session.attachment.receiveMaximum);
         session.subscriptions.values().forEach(one -> description.addSubscriptions(one.options()));

@@ -81,7 +81,7 @@ public final class Shard implements StateMachine {
 
     /** Returns the session of a client id. One that does not exist is removed again at its next commit. */
     Session session(String clientId) {
-        return sessions.computeIfAbsent(clientId, Session::new);
+        return sessions.computeIfAbsent(clientId, id -> new Session(id, registrations.sessions));
     }
 
     @Override
@@ -186,10 +186,7 @@ public final class Shard implements StateMachine {
                 subscriptions.subscribe(from, id, packet.getSubscribe().getSubscriptionsList());
             case UNSUBSCRIBE ->
                 subscriptions.unsubscribe(from, id, packet.getUnsubscribe().getSubscriptionsList());
-            case WRITTEN_BYTES -> {
-                from.unwrittenBytes = Math.max(0, from.unwrittenBytes - packet.getWrittenBytes());
-                deliveries.wake(from.session);
-            }
+            case WRITTEN_BYTES -> deliveries.written(from, packet.getWrittenBytes());
             case CLOSE -> connections.close(from, packet.getClose());
             case ATTACH, BODY_NOT_SET -> {}
         }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
+import io.varve.pubsub.link.MqttLimits;
 
 import io.varve.proto.MqttFilters;
 import io.varve.proto.coordinator.v1.RetainedCursor;
@@ -61,10 +62,7 @@ final class Subscriptions {
             int bytes = HeapSizes.ofFilter(options.getFilter());
             if (shard.cores.view().routes().isInwardOnly(next.filter())) {
                 request.reasons.add(ReasonCodes.UNSPECIFIED_ERROR);
-            } else if (before == null
-                    && (session.subscriptions.size() >= shard.cores.limits().subscriptionsPerSession()
-                            || shard.isFull()
-                            || !shard.admit(addedBytes + bytes))) {
+            } else if (before == null && !admit(session, addedBytes + bytes)) {
                 request.reasons.add(ReasonCodes.QUOTA_EXCEEDED);
             } else {
                 addedBytes += before == null ? bytes : 0;
@@ -80,20 +78,43 @@ final class Subscriptions {
                 request::arrived);
     }
 
+    /** M11: returns whether the session may have one more subscription, and records the limit if it may not. */
+    private boolean admit(Session session, long bytes) {
+        MqttLimits limits = shard.cores.limits();
+        if (session.subscriptions.size() >= limits.subscriptionsPerSession()) {
+            refused(session, 1, "mqtt.max.subscriptions, which is " + limits.subscriptionsPerSession());
+        } else if (shard.isFull()) {
+            refused(session, 1, "mqtt.max.session.bytes, which is " + limits.sessionBytes());
+        } else if (!shard.admit(bytes)) {
+            refused(session, 1, "the node's state memory, which follows VARVE_MEMORY");
+        } else {
+            return true;
+        }
+        return false;
+    }
+
+    private static void refused(Session session, int subscriptions, String limit) {
+        session.refusedSubscriptions += subscriptions;
+        session.subscriptionLimit = limit;
+    }
+
     void unsubscribe(Attachment from, int packetId, List<MqttSubscription> unwanted) {
         ReasonList.Builder reasons = ReasonList.newBuilder();
         for (MqttSubscription one : unwanted) {
             reasons.addReasons(
                     remove(from.session, one.getFilter()) ? ReasonCodes.SUCCESS : ReasonCodes.NO_SUBSCRIPTION_EXISTED);
         }
+        if (reasons.getReasonsList().contains(ReasonCodes.SUCCESS)) {
+            changed(from.session);
+        }
         shard.memberships.follow(from);
         shard.writer.commit(from.session, () -> from.send(from.packet(packetId).setReasons(reasons))); // M2
     }
 
     void removeAll(Session session) {
-        session.subscriptionsChanged = true; // An interrupted SUBSCRIBE may have left a record without subscriptions.
         abort(session);
         List.copyOf(session.subscriptions.keySet()).forEach(filter -> remove(session, filter));
+        changed(session); // Also without subscriptions: an interrupted SUBSCRIBE may have left an empty record.
     }
 
     /** Undoes the session's SUBSCRIBE that is not complete, if there is one. */
@@ -103,6 +124,7 @@ final class Subscriptions {
         }
     }
 
+    /** The caller must call {@link #changed} afterwards. */
     private boolean remove(Session session, String filter) {
         Session.Subscription removed = session.subscriptions.remove(filter);
         if (removed == null) {
@@ -114,7 +136,6 @@ final class Subscriptions {
             shard.memberships.release(filter, session.clientId);
         }
         session.retained.removeIf(cursor -> cursor.getFilter().equals(filter));
-        changed(session);
         return true;
     }
 
@@ -190,6 +211,7 @@ final class Subscriptions {
             }
             session.subscribing = null;
             if (SessionRecords.subscriptions(session).getSerializedSize() > STORED_BYTES_MAX) {
+                refused(session, added.size(), "the " + STORED_BYTES_MAX + " bytes that store one session's filters");
                 fail(ReasonCodes.QUOTA_EXCEEDED);
                 return;
             }

@@ -31,6 +31,7 @@ class FiltersTest {
                     .as(name)
                     .containsExactlyElementsOf(expected);
             assertThat(trie.match(name)).as(name).containsExactlyInAnyOrderElementsOf(expected);
+            assertThat(trie.filtersMatching(name)).as(name).containsExactlyInAnyOrderElementsOf(expected);
         }
     }
 

@@ -134,10 +134,14 @@ final class Conversation {
         String why = switch (Collections.max(reasons)) {
             case ReasonCodes.NOT_AUTHORIZED -> "no ACL allows the client to read all topics of the filter";
             case ReasonCodes.QUOTA_EXCEEDED ->
-                "the subscription would exceed mqtt.max.subscriptions or mqtt.max.session.bytes";
+                "the subscription would exceed a limit, which varve why mqtt-client/ID names";
             case ReasonCodes.UNSPECIFIED_ERROR -> "the filter's route delivers nothing, or a partition has no leader";
             default -> "";
         };
+        int refused = (int) reasons.stream().filter(reason -> reason >= ReasonCodes.UNSPECIFIED_ERROR).count();
+        if (refused > 0) {
+            device.subscriptionsRefused(refused, why);
+        }
         writer.acknowledgeFilters(outbox.buffer(), MqttMessageType.SUBACK, request.packetId(), reasons, why);
         for (int i = 0; i < reasons.size(); i++) {
             MqttSubscription subscription = request.subscriptions().get(i);
