@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mqtt;
+import java.util.stream.Collectors;
 
 import static io.varve.mqtt.Packets.CONNECT_3;
 import static io.varve.mqtt.Packets.CONNECT_5;
@@ -155,14 +156,33 @@ class DeviceProtocolTest {
     }
 
     @Test
-    void shouldDisconnectAClientThatExceedsTheReceiveMaximum() {
+    void shouldPauseAClientThatExceedsTheReceiveMaximumWithQos2() {
         TestClient client = node.connect(CONNECT_5);
-        IntStream.rangeClosed(1, 64)
-                .forEach(id -> client.send("34['a' %04X []]".formatted(id)).take());
-        client.send("3C['a' 0040 []]")
-                .expect("50[0040]")
-                .send("34['a' 0041 []]")
-                .expectRefusal(0x93);
+        node.session().hold(true);
+        IntStream.rangeClosed(1, 100).forEach(id -> client.send("34['a' %04X []]".formatted(id)));
+        assertThat(node.session().received(FromDevice.Publish.class)).hasSize(64);
+
+        node.session().hold(false);
+
+        client.expect(IntStream.rangeClosed(1, 100).mapToObj("50[%04X]"::formatted).collect(Collectors.joining()));
+        assertThat(client.ended).isFalse();
+    }
+
+    @Test
+    void shouldIgnoreTheFlagsOfFieldsThatAConnectOfMqtt31Lacks() {
+        for (String flags : List.of("0A", "22", "C2", "82")) {
+            node.connect("10['MQIsdp' 03 " + flags + " 0000 'c" + flags + "']");
+            assertThat(node.session().connect.hasWill()).isFalse();
+        }
+        node.connect("10['MQIsdp' 03 CE 0000 'c' 'w' 'bye' 'a user without a password']");
+        assertThat(node.session().connect.getWill().getQos()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldKeepAClientOfMqtt3ConnectedAfterADeniedPublishOfQos0() {
+        node.connect(CONNECT_3).send("30['$SYS/a'] 32['a' 0001]").expect("40[0001]");
+
+        assertThat(node.drops).containsExactly(DeviceObserver.Drop.NOT_AUTHORIZED);
     }
 
     @Test

@@ -16,7 +16,6 @@ public final class DeviceRefusal extends RuntimeException {
     public static final int BAD_AUTHENTICATION_METHOD = 0x8C;
     public static final int KEEP_ALIVE_TIMEOUT = 0x8D;
     public static final int TOPIC_FILTER_INVALID = 0x8F;
-    public static final int RECEIVE_MAXIMUM_EXCEEDED = 0x93;
     public static final int TOPIC_ALIAS_INVALID = 0x94;
     public static final int PACKET_TOO_LARGE = 0x95;
     public static final int ADMINISTRATIVE_ACTION = 0x98;

@@ -31,7 +31,6 @@ final class InboundPublishes {
     private final Outbox outbox;
     private @Nullable Map<Integer, String> aliases;
     private @Nullable Deque<Long> arrivalNanos; // of the unanswered publishes
-    private @Nullable Set<Integer> unreleased; // the open packet ids of QoS 2, in MQTT 5
     private int aliasBytes;
     private int unacknowledged;
     private int releases;
@@ -46,11 +45,11 @@ final class InboundPublishes {
     }
 
     /**
-     * Whether the next PUBLISH may be read. A full window of QoS 1 pauses a client of MQTT 5 too: several libraries ignore the Receive Maximum, which
+     * Whether the next PUBLISH may be read. A full window pauses a client of MQTT 5 too: several libraries ignore the Receive Maximum, which
      * goes unnoticed with brokers that acknowledge from memory.
      */
     boolean admits(int qos) {
-        if (unacknowledged >= limits.inFlight() && (qos == 1 || (qos == 2 && !writer.isV5()))) {
+        if (qos > 0 && unacknowledged >= limits.inFlight()) {
             return false;
         }
         if (throttledUntilNanos != 0 && throttledUntilNanos <= turns.nanos) {
@@ -71,17 +70,6 @@ final class InboundPublishes {
         MqttMessage.Builder message = publish.message();
         if (publish.alias() != 0) {
             message.setTopic(resolve(publish.alias(), message.getTopic()));
-        }
-        if (message.getQos() == 2 && writer.isV5()) {
-            if (unreleased == null) {
-                unreleased = new HashSet<>();
-            }
-            if (unreleased.add(publish.packetId()) && unreleased.size() > limits.inFlight()) {
-                throw new DeviceRefusal(
-                        DeviceRefusal.RECEIVE_MAXIMUM_EXCEEDED,
-                        "the client has " + unreleased.size() + " messages in flight, and the limit is "
-                                + limits.inFlight() + " (mqtt.max.in.flight)");
-            }
         }
         if (arrivalNanos == null) {
             arrivalNanos = new ArrayDeque<>();
@@ -115,12 +103,8 @@ final class InboundPublishes {
                 "the message is too large for its topic, or too many messages wait to be stored";
             default -> "the message could not be stored";
         };
-        boolean permanent = reason == ReasonCodes.NOT_AUTHORIZED || reason == ReasonCodes.TOPIC_NAME_INVALID;
-        if (reason != ReasonCodes.SUCCESS && !writer.isV5() && (answer.qos() > 0 || permanent)) {
+        if (reason != ReasonCodes.SUCCESS && !writer.isV5() && answer.qos() > 0) {
             throw new DeviceRefusal(reason, why); // M1: MQTT 3 has no negative acknowledgement.
-        }
-        if (answer.qos() == 2 && reason != ReasonCodes.SUCCESS) {
-            forget(answer.packetId());
         }
         if (answer.qos() > 0) {
             writer.acknowledge(
@@ -134,19 +118,12 @@ final class InboundPublishes {
 
     void release(int packetId) {
         releases++;
-        forget(packetId);
         device.send(new FromDevice.Release(packetId));
     }
 
     void completed(ToDevice.Completed answer) {
         releases--;
         writer.acknowledge(outbox.buffer(), MqttMessageType.PUBCOMP, answer.packetId(), answer.reason(), "");
-    }
-
-    private void forget(int packetId) {
-        if (unreleased != null && unreleased.remove(packetId) && unreleased.isEmpty()) {
-            unreleased = null;
-        }
     }
 
     private void chargeQuota(int bytes) {

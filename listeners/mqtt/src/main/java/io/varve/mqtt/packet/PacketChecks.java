@@ -79,13 +79,13 @@ final class PacketChecks {
         fields.text();
         fields.oneByte();
         int flags = fields.oneByte();
-        boolean will = (flags & 0x04) != 0;
-        boolean password = (flags & 0x40) != 0;
-        boolean user = (flags & 0x80) != 0;
-        if ((flags & 1) != 0) {
+        boolean will = (flags & PacketReader.WILL) != 0;
+        boolean password = (flags & PacketReader.PASSWORD) != 0;
+        boolean user = (flags & PacketReader.USER) != 0;
+        if ((flags & PacketReader.RESERVED) != 0) {
             throw malformed("the reserved flag of CONNECT is set");
         }
-        if (will ? (flags & 0x18) == 0x18 : (flags & 0x38) != 0) {
+        if (will ? (flags & 0x18) == 0x18 : (flags & PacketReader.WILL_OPTIONS) != 0) {
             throw malformed(will ? "the will's QoS is 3" : "CONNECT has a will's QoS or RETAIN flag, but no will");
         }
         if (password && !user && !v5) {

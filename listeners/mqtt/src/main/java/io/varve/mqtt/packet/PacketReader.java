@@ -40,6 +40,13 @@ public final class PacketReader {
     private static final int CLIENT_ID_BYTES_MAX = 256;
     private static final long NEVER_EXPIRES = 0xFFFF_FFFFL;
 
+    // The flags of CONNECT.
+    static final int RESERVED = 0x01;
+    static final int WILL = 0x04;
+    static final int WILL_OPTIONS = 0x38;
+    static final int PASSWORD = 0x40;
+    static final int USER = 0x80;
+
     private PacketReader() {}
 
     /**
@@ -84,9 +91,30 @@ public final class PacketReader {
         boolean bridge = (bytes.getByte(level) & FixedHeader.BRIDGE) != 0;
         bytes.setByte(level, version.protocolLevel());
         if (version == MqttVersion.MQTT_3_1 && level + 1 < bytes.writerIndex()) {
-            bytes.setByte(level + 1, bytes.getByte(level + 1) & ~1); // MQTT 3.1 ignores the reserved flag.
+            bytes.setByte(level + 1, usedFlags(new Fields(bytes, level + 1, bytes.writerIndex())));
         }
         return bridge;
+    }
+
+    /** MQTT 3.1 ignores the reserved flag, the will's QoS and RETAIN without a will, and the flags of credentials that the packet lacks. */
+    private static int usedFlags(Fields connect) {
+        int flags = connect.oneByte() & ~RESERVED;
+        connect.twoBytes();
+        connect.binary();
+        if ((flags & WILL) == 0) {
+            flags &= ~WILL_OPTIONS;
+        } else {
+            connect.binary();
+            connect.binary();
+        }
+        for (int credential : new int[] {USER, PASSWORD}) {
+            if (!connect.hasMore()) {
+                flags &= ~credential;
+            } else if ((flags & credential) != 0) {
+                connect.binary();
+            }
+        }
+        return flags;
     }
 
     private static Packet connect(MqttConnectMessage connect, boolean v5, boolean bridge) {
