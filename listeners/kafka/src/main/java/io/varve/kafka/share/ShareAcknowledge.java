@@ -26,14 +26,16 @@ public record ShareAcknowledge(ShareSessions sessions, LeaderHints hints)
         if (epoch == ShareRequestMetadata.INITIAL_EPOCH) {
             throw Errors.INVALID_SHARE_SESSION_EPOCH.exception("only a ShareFetch can open a share session");
         }
-        ShareSession session = sessions.next(call, key, epoch);
-        var acknowledged = Acknowledgements.of(request).apply(session.queue());
-        if (epoch == ShareRequestMetadata.FINAL_EPOCH) {
-            session.close(Departure.LOST); // Q7: the member may have begun to work on what it leaves behind.
-        }
+        Acknowledgements acks = Acknowledgements.of(request);
         int lockMillis = sessions.lockMillis(key);
-        var unused = acknowledged.thenAccept(results -> call.connection()
-                .execute(() -> call.answer(response(results).setAcquisitionLockTimeoutMs(lockMillis))));
+        sessions.next(call, key, epoch, session -> {
+            var acknowledged = acks.apply(session.queue());
+            if (epoch == ShareRequestMetadata.FINAL_EPOCH) {
+                session.close(Departure.LOST); // Q7: the member may have begun to work on what it leaves behind.
+            }
+            var unused = acknowledged.thenAccept(results -> call.connection()
+                    .execute(() -> call.answer(response(results).setAcquisitionLockTimeoutMs(lockMillis))));
+        });
     }
 
     private ShareAcknowledgeResponseData response(Map<SharePartition, PartitionResult> results) {

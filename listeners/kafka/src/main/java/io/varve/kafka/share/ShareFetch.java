@@ -36,8 +36,17 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
         ShareSessions.Key key = sessions.authorize(call, request.groupId(), request.memberId());
         Acknowledgements acks = Acknowledgements.of(request);
         check(request, acks);
+        int epoch = request.shareSessionEpoch();
+        if (epoch == ShareRequestMetadata.INITIAL_EPOCH) {
+            withinLimits(call, request, () -> serve(call, key, sessions.open(call, key), request, acks));
+        } else {
+            sessions.next(call, key, epoch, session -> withinLimits(call, request, () -> serve(call, key, session, request, acks)));
+        }
+    }
+
+    private static void withinLimits(Call call, ShareFetchRequestData request, Runnable serve) {
         try {
-            serve(call, key, request, acks);
+            serve.run();
         } catch (ShareSessionLimitReachedException full) {
             // The client tries again as soon as it has the response.
             call.connection().schedule(() -> call.fail(full), request.maxWaitMs());
@@ -59,12 +68,9 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
         }
     }
 
-    private void serve(Call call, ShareSessions.Key key, ShareFetchRequestData request, Acknowledgements acks) {
-        int epoch = request.shareSessionEpoch();
-        ShareSession session = epoch == ShareRequestMetadata.INITIAL_EPOCH
-                ? sessions.open(call, key)
-                : sessions.next(call, key, epoch);
-        boolean isFinal = epoch == ShareRequestMetadata.FINAL_EPOCH;
+    /** Runs on the session's event loop. */
+    private void serve(Call call, ShareSessions.Key key, ShareSession session, ShareFetchRequestData request, Acknowledgements acks) {
+        boolean isFinal = request.shareSessionEpoch() == ShareRequestMetadata.FINAL_EPOCH;
         if (!isFinal) {
             update(session, request);
         }
@@ -83,7 +89,7 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
         // A detachment that ended the fetch is already queued for the event loop, and the response must follow it.
         var unused = acknowledged.thenAcceptBoth(
                 fetched,
-                (results, records) -> call.connection().network().enqueue(() -> {
+                (results, records) -> session.connection().network().enqueue(() -> {
                     int count =
                             results.size() + records.size() + session.failures().size();
                     Response response = new Response(sessions.lockMillis(key), count);

@@ -34,6 +34,7 @@ final class ShareSession implements QueueSession.Listener {
     private final ShareSessions sessions;
     private final ShareSessions.Key key;
     private final KafkaConnection connection;
+    private final String principal;
     private final QueueSession queue;
     private final Set<SharePartition> partitions = new HashSet<>();
 
@@ -48,6 +49,7 @@ final class ShareSession implements QueueSession.Listener {
         this.sessions = sessions;
         this.key = key;
         this.connection = call.connection();
+        this.principal = call.caller().principal();
         this.queue = queues.session(call.caller(), key.group(), this);
     }
 
@@ -61,6 +63,10 @@ final class ShareSession implements QueueSession.Listener {
 
     boolean isClosed() {
         return isClosed;
+    }
+
+    boolean belongsTo(Caller caller) {
+        return principal.equals(caller.principal());
     }
 
     void restart(Caller caller) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.share;
+import java.util.function.Consumer;
 
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.queue.QueueOperations;
@@ -76,7 +77,7 @@ public final class ShareSessions {
     ShareSession open(Call call, Key key) {
         Map<Key, ShareSession> owned = owned(call.connection());
         ShareSession session = owned.get(key);
-        if (session != null) {
+        if (session != null && isCurrent(key, session)) {
             session.restart(call.caller());
             return session;
         }
@@ -99,6 +100,12 @@ public final class ShareSessions {
         return session;
     }
 
+    private boolean isCurrent(Key key, ShareSession session) {
+        synchronized (all) {
+            return session.equals(all.get(key));
+        }
+    }
+
     private ShareSession create(Call call, Key key) {
         try {
             return new ShareSession(this, key, call, queues);
@@ -109,15 +116,34 @@ public final class ShareSessions {
         }
     }
 
-    /** Returns the session for a request that does not open one, and counts the request. */
-    ShareSession next(Call call, Key key, int epoch) {
-        ShareSession session = owned(call.connection()).get(key);
-        if (session == null) {
-            throw Errors.SHARE_SESSION_NOT_FOUND.exception("member " + key.member() + " of group " + key.group()
-                    + " has no share session on this connection; open one with a ShareFetch of epoch 0");
+    /**
+     * Runs a request that does not open a session on the session's event loop, and counts it. A client may use any of its connections; franz-go
+     * acknowledges on another one than it fetches.
+     */
+    void next(Call call, Key key, int epoch, Consumer<ShareSession> request) {
+        ShareSession session;
+        synchronized (all) {
+            session = all.get(key);
         }
-        session.advance(call.caller(), epoch);
-        return session;
+        if (session == null) {
+            throw notFound(key);
+        }
+        session.connection().execute(() -> {
+            try {
+                if (session.isClosed() || !session.belongsTo(call.caller())) {
+                    throw notFound(key);
+                }
+                session.advance(call.caller(), epoch);
+                request.accept(session);
+            } catch (RuntimeException failure) {
+                call.fail(Codes.known(failure));
+            }
+        });
+    }
+
+    private static RuntimeException notFound(Key key) {
+        return Errors.SHARE_SESSION_NOT_FOUND.exception("member " + key.member() + " of group " + key.group()
+                + " has no share session of this user on this node; open one with a ShareFetch of epoch 0");
     }
 
     /** Counts a partition that a session adds. At the limit, the session is closed. */

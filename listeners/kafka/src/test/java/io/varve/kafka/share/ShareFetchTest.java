@@ -233,7 +233,20 @@ class ShareFetchTest {
         TestMember reconnected = new TestMember(listener.connect(), first.id);
 
         assertThat(reconnected.take(reconnected.fetch(0))).containsExactly("1..4#2");
-        assertThat(first.acknowledge(1, 4, ACCEPT)).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
+    }
+
+    @Test
+    void shouldContinueASessionOnAnotherConnectionOfItsMember() throws IOException {
+        first.ask(first.fetch(0));
+        TestMember other = new TestMember(listener.connect(), first.id);
+        other.epoch = first.epoch;
+
+        assertThat(other.acknowledge(0, 4, ACCEPT, ACCEPT, ACCEPT, RELEASE, RELEASE)).isEqualTo(Errors.NONE);
+        assertThat(other.take(other.fetch())).containsExactly("3..4#2");
+
+        assertThat(first.acknowledge(3, 4, ACCEPT)).isEqualTo(Errors.INVALID_SHARE_SESSION_EPOCH);
+        first.epoch = other.epoch;
+        assertThat(first.acknowledge(3, 4, ACCEPT)).isEqualTo(Errors.NONE);
     }
 
     @Test
