@@ -114,7 +114,7 @@ final class AbortedIndex {
     }
 
     /**
-     * Returns the ranges that have records among {@code batches}, ascending by first offset. It blocks on files, so no loop may call it.
+     * Returns the ranges that have records or their marker among {@code batches}, ascending by first offset. It blocks on files, so no loop may call it.
      *
      * @param toOffset the end of the batches, which is at most the last stable offset at the time of the view
      */
@@ -196,7 +196,7 @@ final class AbortedIndex {
 
     /**
      * A range can outlive its marker in a compacted log. A Kafka consumer that is told of such a range would drop the producer's later records, so
-     * only ranges with records are listed.
+     * only ranges with records or with their marker are listed. Some clients fail at an abort marker that ends no listed range.
      */
     private static List<AbortedRange> withRecords(ByteBuf batches, List<AbortedRange> byMarkerOffset) {
         if (byMarkerOffset.isEmpty()) {
@@ -217,7 +217,7 @@ final class AbortedIndex {
                 continue;
             }
             long baseOffset = batches.getLong(at + BatchHeader.BASE_OFFSET_AT);
-            while (!ranges.isEmpty() && ranges.getFirst().markerOffset() <= baseOffset) {
+            while (!ranges.isEmpty() && ranges.getFirst().markerOffset() < baseOffset) {
                 ranges.removeFirst();
             }
             if (!ranges.isEmpty() && ranges.getFirst().firstOffset() <= baseOffset) {

@@ -80,8 +80,8 @@ class CommittedReadTest {
             assertThat(partition.lastStableOffset()).isEqualTo(8);
             assertThat(partition.oldestTransactionMillis()).isEqualTo(-1);
             assertThat(read(partition, 3, ReadIsolation.COMMITTED).next().aborted())
-                    .as("the range of producer 1 has no records here")
-                    .containsExactly(new AbortedRange(2, 3, 5));
+                    .as("the range of producer 1 has only its marker here")
+                    .containsExactly(new AbortedRange(1, 2, 7), new AbortedRange(2, 3, 5));
         }
     }
 

@@ -99,6 +99,9 @@ class TransactionRequestsTest {
         assertThat(offsets(fetched(ask(12, fetch(NAME, 3)))))
                 .as("read_uncommitted on the same connection")
                 .containsExactly(3L);
+        assertThat(fetched(ask(12, fetch(NAME, 2).setIsolationLevel(COMMITTED))).abortedTransactions())
+                .as("a fetch that begins at the marker")
+                .isEqualTo(data.abortedTransactions());
     }
 
     @Test
