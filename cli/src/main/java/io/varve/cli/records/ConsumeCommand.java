@@ -44,10 +44,8 @@ import picocli.CommandLine.Spec;
             "  varve consume mails --queue mailers -n 1",
             "  # Run a program for each record of a queue, eight at a time.",
             "  varve consume mails --queue mailers -F --exec ./send --concurrency 8",
-            "  # Leave out aborted and open transactions.",
-            "  varve consume orders --isolation read_committed",
-            "  # Copy a topic exactly: nulls, headers, timestamps, partitions, binary data.",
-            "  varve consume orders -o jsonl | varve produce copy -f jsonl",
+            "  # Copy a topic exactly, without aborted and open transactions.",
+            "  varve consume orders --isolation read_committed -o jsonl | varve produce copy -f jsonl",
             "",
             "Positions (--from, --to):",
             "  beginning, end          the log start offset, the high watermark",
@@ -204,7 +202,7 @@ public final class ConsumeCommand implements Callable<Integer> {
                     from == null ? new Position.Beginning() : Position.parse(from, now),
                     to == null ? new Position.End() : Position.parse(to, now),
                     follow,
-                    new LogBounds.View(isolation, format != null && format.contains("%|")));
+                    new LogBounds.View(isolation, style != Style.RAW || (format != null && format.matches("(?s)jsonl?|.*%\\|.*"))));
             printer = printer();
         } catch (InvalidFormatException e) {
             // kcat's way to say it.

@@ -27,22 +27,22 @@ public final class LogBounds {
     /**
      * How a command reads.
      *
-     * @param printsStableOffset whether it needs the last stable offsets whatever its isolation
+     * @param needsStableOffset whether it needs the last stable offsets whatever its isolation
      */
-    record View(Isolation isolation, boolean printsStableOffset) {}
+    record View(Isolation isolation, boolean needsStableOffset) {}
 
     private LogBounds(Admin admin, List<TopicPartition> partitions, @Nullable View view, Set<String> notices) {
         this.admin = admin;
         this.partitions = List.copyOf(partitions);
         boolean isCommitted = view != null && view.isolation() == Isolation.READ_COMMITTED;
-        // The last stable offsets come first, so that they are not above the high watermarks.
-        Map<TopicPartition, Long> asked = isCommitted || (view != null && view.printsStableOffset())
-                ? ReadableEnds.of(admin, partitions, Isolation.READ_COMMITTED, notices::add)
-                : null;
-        watermarks = view == null
+        watermarks = new LinkedHashMap<>(view == null
                 ? resolve(Start.LATEST)
-                : ReadableEnds.of(admin, partitions, Isolation.READ_UNCOMMITTED, notices::add);
-        stable = asked == null ? watermarks : asked;
+                : ReadableEnds.of(admin, partitions, Isolation.READ_UNCOMMITTED, notices::add));
+        // In this order, only an open transaction puts a last stable offset below its high watermark.
+        stable = isCommitted || (view != null && view.needsStableOffset())
+                ? ReadableEnds.of(admin, partitions, Isolation.READ_COMMITTED, notices::add)
+                : Map.copyOf(watermarks);
+        stable.forEach((partition, offset) -> watermarks.merge(partition, offset, Math::max));
         ends = isCommitted ? stable : watermarks;
         starts = resolve(Start.EARLIEST);
     }

@@ -62,6 +62,10 @@ record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean
                 bounds.openTransaction(partition).ifPresent(notices::add);
             }
             long end = request.follow() ? Long.MAX_VALUE : Math.min(wantedEnd, readableEnd);
+            if (Math.max(begin, bounds.log(partition).lastStableOffset()) < Math.min(end, readableEnd)) {
+                notices.add("the output can include the records of a transaction that is open in " + partition
+                        + "; add --isolation read_committed to leave them out");
+            }
             if (begin < end) {
                 ranges.put(partition, new Range(begin, end, Math.min(end, readableEnd), bounds.log(partition)));
             }

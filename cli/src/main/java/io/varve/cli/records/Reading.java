@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
+import io.varve.client.Isolation;
+import io.varve.client.internal.messages.AbortMarkers;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
@@ -42,6 +44,7 @@ final class Reading {
     private long printed;
     private long printedBytes;
     private boolean toldWaiting;
+    private boolean toldAborted;
 
     /** @param silences begins one whenever nothing comes */
     Reading(Console console, ReadPlan plan, RecordPrinter printer, long limit, Supplier<WaitIndicator> silences) {
@@ -106,12 +109,24 @@ final class Reading {
                     print(records);
                     silence = silences.get();
                 }
+                tellAborted(consumer);
                 closeFinished(consumer);
             }
         } catch (WakeupException e) {
             // Ctrl-C.
         } finally {
             silence.close();
+        }
+    }
+
+    /** An export that is produced again would turn aborted records into committed ones. */
+    private void tellAborted(Consumer<byte[], byte[]> consumer) {
+        if (!toldAborted
+                && plan.isolation() == Isolation.READ_UNCOMMITTED
+                && consumer instanceof AbortMarkers markers
+                && markers.hasPassedAbortMarker()) {
+            toldAborted = true;
+            console.err().println("note: the output includes the records of aborted transactions; add --isolation read_committed to leave them out");
         }
     }
 

@@ -10,6 +10,7 @@ final class ConsumerCounts {
     final LongAdder received = new LongAdder();
     final LongAdder buffered = new LongAdder();
     final LongAdder reconnects = new LongAdder();
+    volatile boolean hasPassedAbortMarker; // volatile: set by the thread that polls
 
     ConsumerMetrics snapshot() {
         return new ConsumerMetrics(records.sum(), received.sum(), buffered.sum(), reconnects.sum());

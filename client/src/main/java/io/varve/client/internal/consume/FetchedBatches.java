@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.consume;
+import io.varve.record.TransactionMarker;
 
 import io.netty.buffer.ByteBuf;
 import io.varve.client.internal.Connections;
@@ -13,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 /** Batches as they came in one message, read one after another. <i>Confined to the consumer's thread.</i> */
 final class FetchedBatches {
     final int sizeBytes;
+    /** Whether {@link #current} has opened an abort marker. */
+    boolean hadAbortMarker;
+
     private final ByteBuf owned;
     private final ByteBuffer bytes;
     private int nextAt;
@@ -75,6 +79,10 @@ final class FetchedBatches {
             nextAt += size;
             reader = BatchReader.of(
                     bytes.duplicate().position(openAt).limit(openAt + size), Connections.MAX_BATCH_BYTES);
+            if (!reader.hasNext()) { // That has checked the batch.
+                TransactionMarker marker = TransactionMarker.decode(bytes, openAt);
+                hadAbortMarker |= marker != null && !marker.commit();
+            }
         }
     }
 

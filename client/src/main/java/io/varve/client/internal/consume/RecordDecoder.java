@@ -62,6 +62,9 @@ public final class RecordDecoder<K, V> {
         while (head != null && records.size() < max) {
             try {
                 BatchReader batch = head.current();
+                if (head.hadAbortMarker) {
+                    counts.hasPassedAbortMarker = true;
+                }
                 if (batch == null) {
                     if (head.endOffset()
                             > cursor.position) { // behind records that nobody sees: markers, compacted ones

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.consume;
+import io.varve.client.internal.messages.AbortMarkers;
 
 import io.varve.client.Consumer;
 import io.varve.client.ConsumerGroupMetadata;
@@ -44,7 +45,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** {@link Consumer} over Subscribe streams. */
-public final class StreamConsumer<K, V> implements Consumer<K, V> {
+public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers {
     private final ClientContext context;
     private final ConsumerSettings settings;
     private final OffsetLookup lookup;
@@ -333,6 +334,11 @@ public final class StreamConsumer<K, V> implements Consumer<K, V> {
     public void wakeup() {
         woken.set(true);
         subscriptions.wake();
+    }
+
+    @Override
+    public boolean hasPassedAbortMarker() {
+        return counts.hasPassedAbortMarker;
     }
 
     @Override
