@@ -67,7 +67,8 @@ public record ProducerRecord<K, V>(
      * any earlier one.
      *
      * <p>If the time is in the future and after the record's timestamp, and the topic does not have
-     * {@code delayed.delivery=true}, the send fails with {@link io.varve.client.errors.InvalidRecordException}.
+     * {@code delayed.delivery=true}, or its retention is shorter than the delay, the send fails with
+     * {@link io.varve.client.errors.InvalidRecordException}.
      *
      * @throws IllegalArgumentException if the time is before the Unix epoch
      */

@@ -112,6 +112,18 @@ class RefusedRecordTest {
     }
 
     @Test
+    void shouldRefuseADelayThatOutlastsTheRetention() {
+        node.cluster.allowDelays(node.createTopic("t", 1));
+        ProducerRecord<String, String> record = ProducerRecord.of("t", "v");
+        try (Producer<String, String> p = producer().build()) {
+            assertThatThrownBy(() -> p.sendSync(record.deliverAt(Instant.now().plus(Duration.ofDays(8)))))
+                    .isInstanceOf(InvalidRecordException.class)
+                    .hasMessageContaining("topic t keeps records for 604800000 ms");
+            assertThat(p.sendSync(record.deliverAt(Instant.now().plus(Duration.ofDays(6)))).offset()).isZero();
+        }
+    }
+
+    @Test
     void shouldCopyARecordWhoseDelayIsOverToATopicWithoutDelays() {
         node.createTopic("t", 1);
         ProducerRecord<String, String> copy =

@@ -132,6 +132,9 @@ public final class MetadataQueries {
                 .setMaxMessageBytes((int) TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES))
                 .setCompacted(TopicConfigCatalog.isCompacted(topic))
                 .setDelayedDelivery(topic.delayedDelivery());
+        if (TopicConfigCatalog.isDeleted(topic)) {
+            answer.setRetentionMs(Math.max(0, TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_MS)));
+        }
         topic.partitions()
                 .forEach(p -> answer.addPartitions(PartitionMetadata.newBuilder()
                         .setPartition(p.partition())

@@ -34,16 +34,34 @@ public final class DeliveryTime {
         return others;
     }
 
-    /** Returns whether the headers have a readable delivery time that is after both the record's timestamp and the present. */
-    public static boolean isDelayed(List<Header> headers, long timestampMs) {
+    /**
+     * Returns why a topic cannot honour the record's delay, or null if it can. The delay counts from the record's timestamp or the present,
+     * whichever is later.
+     *
+     * @param retentionMs 0 for no limit
+     */
+    public static @Nullable ErrorDetails refusal(
+            String topic, boolean allowsDelays, long retentionMs, List<Header> headers, long timestampMs) {
         for (int i = 0; i < headers.size(); i++) {
             Header header = headers.get(i);
-            if (header.key().equals(HEADER)
-                    && millis(header.value()) > Math.max(timestampMs, System.currentTimeMillis())) {
-                return true;
+            if (!header.key().equals(HEADER)) {
+                continue;
+            }
+            long delayMs = Math.max(0, millis(header.value())) - Math.max(timestampMs, System.currentTimeMillis());
+            if (delayMs > 0 && !allowsDelays) {
+                return refused(
+                        topic,
+                        "does not have delayed.delivery=true, so queues would deliver this delayed record at once",
+                        "set delayed.delivery=true on the topic, or send the record without the header " + HEADER);
+            }
+            if (retentionMs > 0 && delayMs >= retentionMs) {
+                return refused(
+                        topic,
+                        "keeps records for " + retentionMs + " ms, so it would delete this one before its delay of " + delayMs + " ms is over",
+                        "raise the topic's retention.ms above the delay");
             }
         }
-        return false;
+        return null;
     }
 
     private static long millis(byte @Nullable [] value) {
@@ -54,13 +72,12 @@ public final class DeliveryTime {
         }
     }
 
-    public static ErrorDetails notAllowed(String topic) {
+    private static ErrorDetails refused(String topic, String problem, String hint) {
         return new ErrorDetails(
                 ErrorCode.INVALID_ARGUMENT,
                 "INVALID_RECORD",
-                "topic " + topic + " does not have delayed.delivery=true, so queues would deliver this delayed record"
-                        + " at once",
-                "set delayed.delivery=true on the topic, or send the record without the header " + HEADER,
+"topic " + topic + " " + problem,
+hint,
                 false,
                 Outcome.NOT_APPLIED,
                 Map.of("topic", topic),

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
+import java.time.Duration;
 
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.ClusterMetadata;
@@ -181,6 +182,7 @@ public final class FakeCluster implements AutoCloseable {
                 .setTopicId(Uuids.toBytes(topic.id))
                 .setCompacted(topic.compacted)
                 .setDelayedDelivery(topic.allowsDelays)
+.setRetentionMs(Duration.ofDays(7).toMillis())
                 .setMaxMessageBytes(FakeNode.MAX_BATCH_BYTES);
         for (int i = 0; i < topic.logs.size(); i++) {
             FakeLog log = topic.log(i);

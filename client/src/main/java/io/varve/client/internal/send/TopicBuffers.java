@@ -44,6 +44,7 @@ final class TopicBuffers {
     private volatile int maxBatchBytes = NO_LIMIT;
     private volatile boolean compacted;
     private volatile boolean allowsDelays;
+    private volatile long retentionMs;
     private final List<KeptRecord> kept = new ArrayList<>(); // guarded by this
     private CompletableFuture<Void> routed = CompletableFuture.completedFuture(null); // guarded by this
     private boolean asking; // guarded by this
@@ -121,12 +122,11 @@ final class TopicBuffers {
         if (numbers.first() >= known.length) {
             return Exceptions.of(Reasons.missingPartition(topic, numbers.first(), known.length));
         }
-        if (compacted && records.items.stream().anyMatch(item -> item.key() == null)) {
-            return Exceptions.of(withoutKey());
-        }
-        if (!allowsDelays
-                && records.items.stream().anyMatch(i -> DeliveryTime.isDelayed(i.headers(), i.timestampMs()))) {
-            return Exceptions.of(DeliveryTime.notAllowed(topic));
+        for (var item : records.items) {
+            ErrorDetails refusal = refusal(item.timestampMs(), item.key(), item.headers());
+            if (refusal != null) {
+                return Exceptions.of(refusal);
+            }
         }
         PartitionBuffer buffer = known[numbers.first()];
         int needed = records.sizeUpperBound();
@@ -247,8 +247,7 @@ final class TopicBuffers {
         if (key == null && compacted) {
             return withoutKey();
         }
-        // Q14: a queue would deliver the record at once.
-        return !allowsDelays && DeliveryTime.isDelayed(headers, timestampMs) ? DeliveryTime.notAllowed(topic) : null;
+        return DeliveryTime.refusal(topic, allowsDelays, retentionMs, headers, timestampMs); // Q14
     }
 
     /** Sends keyless records elsewhere from now on, unless someone just did; returns where. */
@@ -269,6 +268,7 @@ final class TopicBuffers {
         int count = metadata.getPartitionsCount();
         maxBatchBytes = metadata.getMaxMessageBytes() > 0 ? metadata.getMaxMessageBytes() : NO_LIMIT;
         compacted = metadata.getCompacted();
+        retentionMs = metadata.getRetentionMs();
         allowsDelays = metadata.getDelayedDelivery();
         if (count <= had || closed) {
             return;
