@@ -246,11 +246,8 @@ public final class Produce implements Handler<ProduceRequestData> {
             if (sequenced != null && !isUnknownProducer) {
                 unacknowledged.failed(sequenced.batch());
             }
-            if (reason == ErrorReason.ERROR_REASON_DUPLICATE_SEQUENCE_NUMBER
-                    && sequenced != null
-                    && sequenced.mayResume()) {
-                // P40: a batch before the point of resumption was never stored, and clients take a duplicate for
-                // success.
+            if (reason == ErrorReason.ERROR_REASON_DUPLICATE_SEQUENCE_NUMBER) {
+                // P40: the batch may precede a resumption and be missing, and clients take a duplicate for success.
                 fail(
                         Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
                         "the batch is older than those that topic " + topic.name() + " remembers of its producer");

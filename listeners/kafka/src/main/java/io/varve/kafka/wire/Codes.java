@@ -89,7 +89,7 @@ public final class Codes {
     /** Of a batch that may be in the log: no code that says it is not. */
     public static Errors perhapsStored(ErrorReason reason) {
         Errors error = of(reason);
-        return error == Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND || error == Errors.DUPLICATE_SEQUENCE_NUMBER
+        return error == Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND
                 ? error
                 : Errors.REQUEST_TIMED_OUT;
     }

@@ -192,4 +192,15 @@ class ProduceTest {
 
         silent.awaitClose();
     }
+
+    @Test
+    void shouldNotCallABatchThatItHasForgottenADuplicate() throws IOException {
+        start();
+        for (int sequence = 0; sequence < 6; sequence++) {
+            client.ask(VERSION, produce(NAME, sequenced(7, sequence)));
+        }
+
+        assertThat(client.ask(VERSION, produce(NAME, sequenced(7, 0))).errorCounts())
+                .containsOnlyKeys(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    }
 }
