@@ -193,7 +193,8 @@ public final class ConsumerBuilder<K, V> {
      * <p>The subscription reads committed records, whatever {@link #isolation} says, and calls the transformer on one
      * thread. It commits periodically, before it gives up partitions, and when it is closed. After an abort it rewinds
      * to the first uncommitted records. It ends if the transformer throws an exception, a record cannot be
-     * deserialized, or a failure would recur, such as an output record that is too large.
+     * deserialized, or a failure would recur, such as an output record that is too large. After a transaction has
+     * timed out, its records are repeated with a transaction each; it ends if one of them alone exceeds the timeout.
      *
      * @param output the settings of the subscription's own producer. Without a transactional id it uses the group id, a
      *     hyphen and a random suffix. With a fixed id, a restarted instance aborts its predecessor's transaction at
@@ -234,7 +235,8 @@ public final class ConsumerBuilder<K, V> {
                 new StreamConsumer<>(context, settings, keySerde, valueSerde),
                 producer,
                 transformer,
-                commitInterval);
+                commitInterval,
+                transactions.timeout());
     }
 
     ConsumerSettings settings() {

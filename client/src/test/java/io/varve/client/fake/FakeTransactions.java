@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.ErrorReasons;
 
 import io.grpc.stub.StreamObserver;
 import io.varve.proto.v1.EndTransactionRequest;
@@ -26,6 +28,7 @@ public final class FakeTransactions extends TransactionServiceGrpc.TransactionSe
     private final FakeCluster cluster;
     private final Map<Identity, List<Runnable>> pending = new HashMap<>();
     private final Set<Identity> committed = new HashSet<>();
+    private boolean abortsNextCommit;
     private long nextProducerId = 1_000_000;
 
     FakeTransactions(FakeCluster cluster) {
@@ -50,6 +53,13 @@ public final class FakeTransactions extends TransactionServiceGrpc.TransactionSe
         }
     }
 
+    /** Refuses the next commit, as after a timeout. */
+    public void abortNextCommit() {
+        synchronized (cluster) {
+            abortsNextCommit = true;
+        }
+    }
+
     /** The caller holds the cluster's lock. */
     void onCommit(long producerId, int epoch, Runnable change) {
         pending.computeIfAbsent(new Identity(producerId, epoch), identity -> new ArrayList<>())
@@ -70,6 +80,11 @@ public final class FakeTransactions extends TransactionServiceGrpc.TransactionSe
     public void endTransaction(EndTransactionRequest request, StreamObserver<EndTransactionResponse> answer) {
         synchronized (cluster) {
             Identity identity = new Identity(request.getProducerId(), request.getProducerEpoch());
+            if (request.getCommit() && abortsNextCommit) {
+                abortsNextCommit = false;
+                answer.onError(ErrorReasons.toStatus(ErrorReasons.error(ErrorReason.ERROR_REASON_TRANSACTION_ABORTABLE, "it timed out")));
+                return;
+            }
             if (request.getCommit() && committed.add(identity)) {
                 pending.getOrDefault(identity, List.of()).forEach(Runnable::run);
             }

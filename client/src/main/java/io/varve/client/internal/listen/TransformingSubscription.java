@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.listen;
+import io.varve.client.internal.Exceptions;
+import io.varve.client.ErrorDetails;
 
 import io.varve.client.ConsumerRecord;
 import io.varve.client.ConsumerRecords;
@@ -66,12 +68,20 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
     private final Producer<OK, OV> producer;
     private final Transformer<K, V, OK, OV> transformer;
     private final long intervalNanos;
+    private final long timeoutNanos;
     private final Thread thread;
 
     private @Nullable Transaction<OK, OV> transaction;
     private long commitAtNanos = System.nanoTime();
     private int failuresInARow;
     private boolean held;
+    private long beganNanos; // of the open transaction
+
+    /** After a timeout, this many records get a transaction each. */
+    private int singleRecords;
+
+    /** Set if the open transaction has one of those records, and that record alone has used up the timeout. */
+    private @Nullable ErrorDetails tooSlow;
 
     /** The first uncommitted record of each partition that has one. Unlike the group's offsets, it always exists. */
     private final Map<TopicPartition, Long> rewindTo = new HashMap<>();
@@ -96,7 +106,9 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
             StreamConsumer<K, V> consumer,
             Producer<OK, OV> producer,
             Transformer<K, V, OK, OV> transformer,
-            Duration commitInterval) {
+            Duration commitInterval,
+Duration transactionTimeout) {
+this.timeoutNanos = transactionTimeout.toNanos();
         this.context = context;
         this.group = group;
         this.topics = List.copyOf(topics);
@@ -197,7 +209,11 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
                     rewind();
                     return false;
                 }
-                transformer.transform(record, open::send);
+                if (singleRecords > 0) {
+                    transformAlone(record, open);
+                } else {
+                    transformer.transform(record, open::send);
+                }
                 uncommitted.incrementAndGet();
             }
             unprocessed.remove(partition);
@@ -205,12 +221,42 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
         return true;
     }
 
+    private void transformAlone(ConsumerRecord<K, V> record, Transaction<OK, OV> open) throws Exception {
+        long startNanos = System.nanoTime();
+        transformer.transform(record, open::send);
+        commitAtNanos = System.nanoTime();
+        long tookNanos = commitAtNanos - startNanos;
+        if (tookNanos >= timeoutNanos / 10 * 9) { // The commit needs the rest.
+            tooSlow = new ErrorDetails(
+                    ErrorCode.FAILED_PRECONDITION,
+                    "INVALID_TRANSACTION_TIMEOUT",
+                    "the record at offset " + record.offset() + " of " + record.topicPartition() + " took "
+                            + TimeUnit.NANOSECONDS.toMillis(tookNanos) + " ms to transform, but transactionTimeout is "
+                            + TimeUnit.NANOSECONDS.toMillis(timeoutNanos) + " ms",
+                    "raise transactionTimeout on the output's ProducerBuilder",
+                    false,
+                    Outcome.NOT_APPLIED,
+                    Map.of(),
+                    null);
+        }
+    }
+
+    /** Repeating the same records in one transaction would time out again. */
+    private void afterTimeout() {
+        if (tooSlow != null) {
+            throw fatal(Exceptions.of(tooSlow));
+        }
+        singleRecords = Math.max(singleRecords, uncommitted.get());
+    }
+
     /** Returns the open transaction or a new one, or null after a failure that may pass. */
     private @Nullable Transaction<OK, OV> begin() {
         if (transaction == null) {
             try {
                 transaction = producer.begin();
-                commitAtNanos = System.nanoTime() + intervalNanos;
+                beganNanos = System.nanoTime();
+                commitAtNanos = beganNanos + intervalNanos;
+                tooSlow = null;
             } catch (VarveException e) {
                 survive(e, "a transaction could not begin");
             }
@@ -239,6 +285,9 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
             commitUntilKnown(open);
         } catch (VarveException e) {
             survive(e, "the transaction is aborted, and its records will be transformed again");
+            if (System.nanoTime() - beganNanos >= timeoutNanos) {
+                afterTimeout();
+            }
             abortAndRewind();
             return false;
         }
@@ -246,6 +295,7 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
         committed.putAll(offsets);
         rewindTo.clear();
         rewindTo.putAll(unprocessed);
+        singleRecords = Math.max(0, singleRecords - uncommitted.get());
         done.addAndGet(uncommitted.getAndSet(0));
         failuresInARow = 0;
         return true;
