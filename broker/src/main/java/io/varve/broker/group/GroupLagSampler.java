@@ -45,7 +45,7 @@ public final class GroupLagSampler extends Sampler<GroupDescription> {
                 .thenCompose(described -> lags.fill(bounded(described), Caller.DEFAULT_TIMEOUT));
     }
 
-    /** Measures the lag in records only, which reads no log. The executor keeps the work off the coordinator's loop. */
+    /** Measures the lag in records only, which reads hardly any log. The executor keeps the work off the coordinator's loop. */
     public CompletableFuture<TopicLags> byTopic(Executor calls) {
         return local.list(ListGroupsRequest.getDefaultInstance())
                 .thenComposeAsync(

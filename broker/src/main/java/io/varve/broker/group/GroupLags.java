@@ -17,6 +17,9 @@ import java.util.stream.Stream;
 /** Computes the lag of groups in records and in time, by asking the leaders of their partitions. <i>Thread-safe.</i> */
 record GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
 
+    /** A lag up to this size may consist of transaction markers, so its next record is always looked up. */
+    private static final int MARKER_LAG_MAX = 4;
+
     /** Returns the same groups with the lag of each committed offset. */
     CompletableFuture<List<GroupDescription>> fill(List<GroupDescription> groups, Duration timeout) {
         return fill(groups, timeout, true);
@@ -38,7 +41,7 @@ record GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
                     for (int i = 0; i < all.size(); i++) {
                         counted.add(counted(all.get(i), found.get(2 * i), found.get(2 * i + 1)));
                     }
-                    return inTime ? timed(counted, found, timeout) : CompletableFuture.completedFuture(counted);
+                    return timed(counted, found, timeout, inTime ? Long.MAX_VALUE : MARKER_LAG_MAX);
                 })
                 .thenApply(timed -> {
                     Iterator<GroupOffset> next = timed.iterator();
@@ -73,13 +76,14 @@ record GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
                 .build();
     }
 
+    /** Looks up the next record where the lag is at most {@code lagMax}. Markers and removed records before it do not count. */
     private CompletableFuture<List<GroupOffset>> timed(
-            List<GroupOffset> counted, List<OffsetResult> ends, Duration timeout) {
+            List<GroupOffset> counted, List<OffsetResult> ends, Duration timeout, long lagMax) {
         List<Integer> behind = new ArrayList<>();
         List<OffsetQuery> next = new ArrayList<>();
         for (int i = 0; i < counted.size(); i++) {
             GroupOffset at = counted.get(i);
-            if (at.getLag() > 0) {
+            if (at.getLag() > 0 && at.getLag() <= lagMax) {
                 behind.add(i);
                 next.add(query(at)
                         .setOffset(Math.max(at.getCommitted(), ends.get(2 * i).getOffset()))
@@ -93,13 +97,17 @@ record GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
             List<GroupOffset> timed = new ArrayList<>(counted);
             for (int k = 0; k < behind.size(); k++) {
                 OffsetResult record = records.get(k);
-                if (!record.hasError() && record.getTimestampMs() >= 0) {
-                    int i = behind.get(k);
-                    long waited = Math.max(0, clockMillis.getAsLong() - record.getTimestampMs());
-                    timed.set(i, counted.get(i).toBuilder().setLagMs(waited).build());
+                if (!record.hasError()) {
+                    timed.set(behind.get(k), from(record, counted.get(behind.get(k))));
                 }
             }
             return timed;
         });
+    }
+
+    private GroupOffset from(OffsetResult next, GroupOffset at) {
+        long lag = Math.max(0, at.getEndOffset() - next.getOffset());
+        long waited = next.getTimestampMs() < 0 ? -1 : Math.max(0, clockMillis.getAsLong() - next.getTimestampMs());
+        return at.toBuilder().setLag(lag).setLagMs(lag == 0 ? 0 : waited).build();
     }
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.group;
+import io.varve.metadata.image.MetadataImage;
 
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.error.BrokerException;
@@ -226,8 +227,8 @@ public final class LocalGroups {
                         .build());
     }
 
-    /** Lists every partition that has a committed offset or a member. */
-    private static List<GroupOffset> offsets(GroupDescription group, List<CommittedOffset> committed) {
+    /** Lists every partition of the topics in which the group has a committed offset or a member. */
+    private List<GroupOffset> offsets(GroupDescription group, List<CommittedOffset> committed) {
         Map<PartitionName, GroupOffset.Builder> all = new TreeMap<>(BY_NAME);
         Function<PartitionName, GroupOffset.Builder> fresh = name -> GroupOffset.newBuilder()
                 .setTopic(name.getTopic())
@@ -244,6 +245,11 @@ public final class LocalGroups {
         for (GroupMember member : group.getMembersList()) {
             member.getAssignedList()
                     .forEach(name -> all.computeIfAbsent(name, fresh).setMemberId(member.getMemberId()));
+        }
+        MetadataImage image = topic.image();
+        for (String read : all.keySet().stream().map(PartitionName::getTopic).distinct().toList()) {
+            int partitions = image.topic(read).map(found -> found.partitions().size()).orElse(0);
+            IntStream.range(0, partitions).forEach(partition -> all.computeIfAbsent(name(read, partition), fresh));
         }
         return all.values().stream().map(GroupOffset.Builder::build).toList();
     }
