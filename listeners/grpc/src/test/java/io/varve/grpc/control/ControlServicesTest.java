@@ -69,6 +69,10 @@ class ControlServicesTest {
 
     private static final String ANONYMOUS = ClientPrincipal.ANONYMOUS.substring(ClientPrincipal.USER.length());
     private static final String THING = "thing";
+    private static final String READING = "(Describe|List|Get|Fetch|Watch|Plan|Test).*|Explain|WhoAmI|Login";
+
+    /** Applications call these methods all the time. */
+    private static final String ROUTINE = "CommitOffsets|Heartbeat|Session|Receive|Acknowledge|Work|InitTransactions|EndTransaction";
 
     private final TestBroker node = new TestBroker().topics("orders");
     private final EventLoopGroup workers = new DefaultEventLoopGroup(1);
@@ -112,6 +116,22 @@ class ControlServicesTest {
         }
         assertThat(guarded).hasSizeGreaterThan(35);
         assertThat(unchecked.sum()).isZero();
+    }
+
+    @Test
+    void shouldAuditEveryMethodThatChangesState() {
+        node.withGroups().withQueues();
+        List<ServerMethodDefinition<?, ?>> changing = methods()
+                .filter(method -> !schema(method).getName().matches(READING + "|" + ROUTINE))
+                .toList();
+        for (ServerMethodDefinition<?, ?> method : changing) {
+            node.security.audit.clear();
+
+            start(method, sample(schema(method).getInputType())).finish();
+
+            assertThat(node.security.audit).as(schema(method).getName()).anyMatch(line -> line.contains("allowed"));
+        }
+        assertThat(changing).map(method -> schema(method).getName()).contains("Redrive", "AbortTransaction");
     }
 
     @Test
