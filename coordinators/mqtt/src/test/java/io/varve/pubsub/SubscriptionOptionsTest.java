@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub;
+import java.util.UUID;
+import io.varve.pubsub.route.Route;
 
 import static io.varve.pubsub.TestDevice.message;
 import static io.varve.pubsub.TestDevice.options;
@@ -97,6 +99,18 @@ class SubscriptionOptionsTest {
         publish(message("a", "value", 1));
 
         assertThat(subscriber.received).isEmpty();
+    }
+
+    @Test
+    void shouldNotSendTheOldRetainedValueOfANameThatAnInwardRouteHasTaken() {
+        publish(message("in/a", "stale", 1).setRetain(true));
+        publish(message("b", "current", 1).setRetain(true));
+        cluster.setRoutes(new Route("in/#", new UUID(0, 2), true, false, List.of()), TestCluster.ROUTES.list().get(0));
+
+        subscriber.subscribe("#", 1);
+        cluster.run(3000);
+
+        assertThat(subscriber.payloads()).containsExactly("current");
     }
 
     private void publish(MqttMessage.Builder message) {

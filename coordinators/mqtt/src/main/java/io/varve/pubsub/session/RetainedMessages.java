@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
+import io.varve.pubsub.route.Route;
 
 import static java.util.Objects.requireNonNull;
 
@@ -235,8 +236,9 @@ final class RetainedMessages {
             if (!shard.deliveries.canSend(to, match.qos())) {
                 return;
             }
-            if (!(subscription.get(0).getNoLocal()
-                    && one.getMessage().getClientId().equals(session.clientId))) {
+            Route route = shard.cores.view().routes().first(one.getMessage().getTopic());
+            boolean isOwn = subscription.get(0).getNoLocal() && one.getMessage().getClientId().equals(session.clientId);
+            if (!isOwn && (route == null || route.outward())) { // Nothing updates the value of an inward route's name.
                 shard.deliveries.deliver(to, Ref.of(one.getPosition()), match, true, null);
             }
             session.retained.set(
