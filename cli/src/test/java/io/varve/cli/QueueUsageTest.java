@@ -21,8 +21,8 @@ class QueueUsageTest {
             consume t --queue q -p 0                          | --partitions cannot be combined with --queue
             consume t --queue q --isolation read_committed    | --set share.isolation.level=LEVEL
             consume t --queue q -f %]                         | cannot be combined with --queue
-            consume t --queue q --exec true -f %v             | --format cannot be combined with --exec
-            consume t --queue q --exec true -o jsonl          | --output cannot be combined with --exec
+            consume t --queue q --job-timeout 1m              | --job-timeout applies only to --exec
+            consume t --queue q --exec true --job-timeout 0s  | --job-timeout must be above 0
             consume t --queue q --exec (true                  | the shell cannot parse the command of --exec
             produce t v --delay 99999999999999d               | at most 36500d, not 99999999999999d
             produce t v --deliver-at 1930-01-31               | must be in 1970 or later

@@ -71,7 +71,8 @@ import picocli.CommandLine.Spec;
             "  \\n \\t \\r \\0 \\\\ \\xHH %%%%  escapes; %%%% is a percent sign",
             "",
             "Input of a command (--exec):",
-            "  standard input          the value",
+            "  standard input          the value, or the record as -f or -o gives it;",
+            "                          -f '%%v\\n' adds a line feed",
             "  $VARVE_RECORD_KEY       the key, if it is text",
             "  $VARVE_RECORD_...       KEY_BASE64, TOPIC, PARTITION, OFFSET, TIMESTAMP,",
             "                          QUEUE and DELIVERY_COUNT",
@@ -216,7 +217,7 @@ public final class ConsumeCommand implements Callable<Integer> {
             if (queue.isGiven()) {
                 QueueOptions.Request work = new QueueOptions.Request(
                         topics.stream().distinct().toList(), limit == null ? Long.MAX_VALUE : limit, follow);
-                queue.run(console, connection, client, work, printer);
+                queue.run(console, connection, client, work, printer, commandInput());
                 return ExitStatus.OK.code();
             }
             if (group != null) {
@@ -308,6 +309,16 @@ public final class ConsumeCommand implements Callable<Integer> {
             case JSON -> JsonPrinter.array(console.out());
             case JSONL -> JsonPrinter.lines(console.out());
         };
+    }
+
+    private RecordProcess.Input commandInput() {
+        if (format != null && !format.matches("jsonl?")) {
+            return RecordFormat.parse(format)::write;
+        }
+        if (format == null && style == Style.RAW) {
+            return RecordProcess.Input.VALUE;
+        }
+        return (record, out) -> JsonPrinter.lines(out).print(record);
     }
 
     /** A person sees what is meant; a program that reads it is not told otherwise. */

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
+import io.varve.client.internal.messages.ReturnableDelivery;
+import java.util.concurrent.TimeoutException;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
@@ -30,15 +32,14 @@ final class QueueExec {
     /** One record can make its command break a pipe, but this many in a row mean that the output has no reader. */
     private static final int BROKEN_PIPES_MAX = 3;
 
-    /** How long running commands may continue after a signal. */
-    private static final Duration GRACE = Duration.ofSeconds(10);
-
-    private static final Duration FAREWELL = GRACE.plusSeconds(10);
+    /** After the grace period, how long the commands may take to end and their records to be returned. */
+    private static final Duration FAREWELL = Duration.ofSeconds(15);
 
     private final Console console;
     private final RecordProcess command;
     private final QueueWork work;
     private final int threads;
+    private final Duration grace;
 
     /** The records that the handler threads have asked for; an idle thread asks for one. */
     private final AtomicLong requested;
@@ -49,9 +50,12 @@ final class QueueExec {
     private final Set<String> brokenPipes = ConcurrentHashMap.newKeySet();
     private final CountDownLatch stop = new CountDownLatch(1);
     private final CountDownLatch paused = new CountDownLatch(1);
+    private volatile boolean isTerminating; // volatile: read by the handler threads
     private volatile @Nullable CommandFailure unusable; // volatile: set by a handler thread
 
-    QueueExec(Console console, RecordProcess command, QueueWork work, int concurrency) {
+    /** @param grace how long running commands may continue after a signal */
+    QueueExec(Console console, RecordProcess command, QueueWork work, int concurrency, Duration grace) {
+        this.grace = grace;
         this.console = console;
         this.command = command;
         this.work = work;
@@ -61,7 +65,7 @@ final class QueueExec {
 
     /** @param worker starts a worker with this many threads, which requests records only for idle ones */
     void run(BiFunction<Integer, DeliveryHandler<byte[], byte[]>, Subscription> worker) throws InterruptedException {
-        try (Interruption interruption = Interruption.stopsBy(stop::countDown, FAREWELL)) {
+        try (Interruption interruption = Interruption.stopsBy(this::stop, grace.plus(FAREWELL))) {
             Subscription subscription = worker.apply(threads, this::handle);
             try (subscription) {
                 try {
@@ -81,6 +85,11 @@ final class QueueExec {
         }
     }
 
+    /** Begins the grace period. */
+    void stop() {
+        stop.countDown();
+    }
+
     private void awaitEnd(Subscription subscription) throws InterruptedException {
         long before = 0;
         while (!stop.await(POLL_MILLIS, TimeUnit.MILLISECONDS)
@@ -96,12 +105,14 @@ final class QueueExec {
 
     /** Commands run to their end, unless a signal has come and the grace period is over. */
     private void awaitCommands(Subscription subscription) {
-        while (!subscription.ended().isDone() && !subscription.drain(GRACE)) {
-            if (stop.getCount() == 0) {
-                break;
-            }
+        boolean isDrained = false;
+        while (!isDrained && stop.getCount() > 0 && !subscription.ended().isDone()) {
+            isDrained = subscription.drain(Duration.ofMillis(POLL_MILLIS));
         }
-        command.terminateAll();
+        if (!isDrained && !subscription.drain(grace)) {
+            isTerminating = true;
+            command.terminateAll();
+        }
     }
 
     private void handle(Delivery<byte[], byte[]> delivery) throws InterruptedException {
@@ -110,6 +121,8 @@ final class QueueExec {
             int exitCode = command.run(work.queue(), delivery);
             settle(delivery, exitCode);
             stopIfUnusable(delivery, exitCode);
+        } catch (TimeoutException e) {
+            release(delivery, String.valueOf(e.getMessage()));
         } catch (IOException e) {
             release(delivery, "the command could not be started: " + e.getMessage());
         } finally {
@@ -121,16 +134,24 @@ final class QueueExec {
         }
     }
 
-    private void settle(Delivery<byte[], byte[]> delivery, int exitCode) {
+    private void settle(Delivery<byte[], byte[]> delivery, int exitCode) throws InterruptedException {
         String reason = "the command exited with code " + exitCode;
         if (exitCode == 0) {
             work.track(delivery, Decision.ACCEPTED, delivery.ack());
+        } else if (wasInterrupted(exitCode) && delivery instanceof ReturnableDelivery returnable) {
+            note("returned", delivery, "the worker is stopping");
+            work.track(delivery, Decision.RETURNED, returnable.giveBack());
         } else if (exitCode == REJECTING_EXIT_CODE) {
             note("rejected", delivery, reason);
             work.track(delivery, Decision.REJECTED, delivery.reject(reason));
         } else {
             release(delivery, reason);
         }
+    }
+
+    /** Ctrl-C and systemd signal the commands together with the worker, which may learn of it a moment after them. */
+    private boolean wasInterrupted(int exitCode) throws InterruptedException {
+        return isTerminating || (RecordProcess.isStopSignal(exitCode) && stop.await(POLL_MILLIS, TimeUnit.MILLISECONDS));
     }
 
     /** A mistyped command or a closed output would otherwise use up the deliveries of every record in the queue. */

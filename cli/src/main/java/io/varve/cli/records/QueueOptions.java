@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
+import io.varve.cli.Units;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ConnectionOptions;
@@ -21,8 +22,10 @@ import picocli.CommandLine.Option;
 final class QueueOptions {
     private static final int MAX_CONCURRENCY = 1_000;
 
-    /** For this long a lock is renewed while a command runs, or while a slow reader blocks the output. */
-    private static final Duration RENEWAL = Duration.ofMinutes(15);
+    /** A lock is renewed for as long as a command runs or a slow reader blocks the output. This is the most that the client allows. */
+    private static final Duration RENEWAL = Duration.ofDays(365);
+
+    private static final List<String> EXEC_OPTIONS = List.of("--concurrency", "--job-timeout", "--grace-period");
 
     @Option(
             names = "--queue",
@@ -45,6 +48,21 @@ final class QueueOptions {
             description = "With --exec, run up to N commands at the same time (default: 1).")
     private @Nullable Integer concurrency;
 
+    @Option(
+            names = "--job-timeout",
+            paramLabel = "TIME",
+            converter = Units.Time.class,
+            description = "With --exec, end a command that runs for longer, and release its record (default: no limit).")
+    private @Nullable Duration jobTimeout;
+
+    @Option(
+            names = "--grace-period",
+            paramLabel = "TIME",
+            converter = Units.Time.class,
+            description = "With --exec, how long running commands may continue after Ctrl-C or SIGTERM. They are then ended, and"
+                    + " their records return to the queue without counting as failed (default: 10s).")
+    private Duration grace = Duration.ofSeconds(10);
+
     /** What the other options of the command ask for. */
     record Request(List<String> topics, long limit, boolean follow) {}
 
@@ -57,8 +75,16 @@ final class QueueOptions {
         if (exec != null && queue == null) {
             throw CommandFailure.usage("--exec needs a queue, which retries the records that fail", "add --queue NAME");
         }
-        if (concurrency != null && exec == null) {
-            throw CommandFailure.usage("--concurrency applies only to --exec", "add --exec COMMAND, or omit it");
+        for (String option : EXEC_OPTIONS) {
+            if (exec == null && given.contains(option)) {
+                throw CommandFailure.usage(option + " applies only to --exec", "add --exec COMMAND, or omit it");
+            }
+        }
+        if (jobTimeout != null && (jobTimeout.isZero() || jobTimeout.compareTo(RENEWAL) > 0)) {
+            throw CommandFailure.usage("--job-timeout must be above 0 and at most 365d", "omit it for no limit");
+        }
+        if (grace.compareTo(RENEWAL) > 0) {
+            throw CommandFailure.usage("--grace-period must be at most 365d", "check its unit");
         }
         if (queue == null) {
             return;
@@ -100,17 +126,11 @@ final class QueueOptions {
                 throw CommandFailure.usage(
                         "--isolation cannot be combined with --queue, because all workers share the queue's isolation",
                         "omit it; to change it, use varve queue alter " + name + " --set share.isolation.level=LEVEL");
-            case "--format", "--output" -> {
-                if (exec != null) {
-                    throw CommandFailure.usage(
-                            option + " cannot be combined with --exec, which prints no records", "omit one of them");
-                }
-            }
             default -> {}
         }
     }
 
-    void run(Console console, ConnectionOptions connection, VarveClient client, Request request, RecordPrinter printer)
+    void run(Console console, ConnectionOptions connection, VarveClient client, Request request, RecordPrinter printer, RecordProcess.Input input)
             throws InterruptedException {
         String name = Objects.requireNonNull(queue);
         List<String> topics = request.topics();
@@ -128,7 +148,7 @@ final class QueueOptions {
         if (exec == null || request.limit() == 0) {
             new QueuePrinting(console, printer, work).run(worker.topics(topics).build());
         } else {
-            new QueueExec(console, new RecordProcess(exec), work, concurrency == null ? 1 : concurrency)
+            new QueueExec(console, new RecordProcess(exec, input, jobTimeout), work, concurrency == null ? 1 : concurrency, grace)
                     .run((threads, handler) -> worker.concurrency(threads).listen(topics, handler));
         }
     }

@@ -22,7 +22,8 @@ final class QueueWork {
     enum Decision {
         ACCEPTED,
         RELEASED,
-        REJECTED
+        REJECTED,
+        RETURNED
     }
 
     private final Console console;

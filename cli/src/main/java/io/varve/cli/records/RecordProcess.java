@@ -1,5 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
+import io.varve.cli.Units;
+import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
+import java.util.List;
+import java.time.Duration;
+import java.io.ByteArrayOutputStream;
 
 import io.varve.cli.CommandFailure;
 import io.varve.client.ConsumerRecord;
@@ -27,11 +37,41 @@ final class RecordProcess {
     /** Linux starts no program with a variable of more than 128 KiB. */
     private static final int MAX_KEY_BYTES = 64 << 10;
 
+    /** How long a command has between SIGTERM and SIGKILL. */
+    private static final Duration KILL_DELAY = Duration.ofSeconds(5);
+
     private final String command;
+    private final Input input;
+    private final @Nullable Duration timeout;
+    private final AtomicLong runs = new AtomicLong();
     private final Set<Process> running = ConcurrentHashMap.newKeySet();
 
+    /** Writes a record to a command's standard input. */
+    interface Input {
+        Input VALUE = (record, out) -> {
+            byte[] value = record.record().value();
+            if (value != null) {
+                out.write(value);
+            }
+        };
+
+        void write(ReadRecord record, OutputStream out) throws IOException;
+    }
+
     RecordProcess(String command) {
+        this(command, Input.VALUE, null);
+    }
+
+    /** @param timeout null if a run may take any time */
+    RecordProcess(String command, Input input, @Nullable Duration timeout) {
         this.command = command;
+        this.input = input;
+        this.timeout = timeout;
+    }
+
+    /** Returns whether this is how a shell reports SIGINT or SIGTERM. */
+    static boolean isStopSignal(int exitCode) {
+        return exitCode == 130 || exitCode == 143;
     }
 
     /** Returns whether this is how a shell reports a program that is missing or not executable. */
@@ -58,19 +98,35 @@ final class RecordProcess {
         }
     }
 
-    /** Returns the exit code. */
-    int run(String queue, Delivery<byte[], byte[]> delivery) throws IOException, InterruptedException {
+    /**
+     * Returns the exit code.
+     *
+     * @throws TimeoutException if the command took too long, and has been ended
+     */
+    int run(String queue, Delivery<byte[], byte[]> delivery) throws IOException, InterruptedException, TimeoutException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        input.write(ReadRecord.of(delivery, runs.getAndIncrement()), bytes);
         ProcessBuilder builder = new ProcessBuilder(SHELL, "-c", command)
                 .redirectOutput(ProcessBuilder.Redirect.INHERIT)
                 .redirectError(ProcessBuilder.Redirect.INHERIT);
         describe(queue, delivery, builder.environment());
         Process process = builder.start();
         running.add(process);
+        // The timer runs on another thread, because a command that does not read its input blocks this one.
+        CompletableFuture<Boolean> isInTime = new CompletableFuture<>();
+        if (timeout != null) {
+            var unused = isInTime.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS)
+                    .thenRun(() -> terminate(process));
+        }
         try {
-            byte[] value = delivery.record().value();
-            feed(process, value == null ? new byte[0] : value);
-            return process.waitFor();
+            feed(process, bytes.toByteArray());
+            int exitCode = process.waitFor();
+            if (!isInTime.complete(true) && timeout != null && exitCode != 0) {
+                throw new TimeoutException("the command ran for longer than the --job-timeout of " + Units.span(timeout.toMillis()));
+            }
+            return exitCode;
         } finally {
+            isInTime.complete(true);
             running.remove(process);
             terminate(process);
         }
@@ -84,7 +140,7 @@ final class RecordProcess {
         }
     }
 
-    /** Sends SIGTERM to the commands that are still running, and to their children. */
+    /** Sends SIGTERM, and later SIGKILL, to the commands that are still running and to their children. */
     void terminateAll() {
         running.forEach(RecordProcess::terminate);
     }
@@ -92,9 +148,10 @@ final class RecordProcess {
     private static void terminate(Process process) {
         if (process.isAlive()) {
             // The shell ends first, or it would continue with its next command.
-            var children = process.descendants().toList();
-            process.toHandle().destroy();
-            children.forEach(ProcessHandle::destroy);
+            List<ProcessHandle> all = Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
+            all.forEach(ProcessHandle::destroy);
+            CompletableFuture.delayedExecutor(KILL_DELAY.toMillis(), TimeUnit.MILLISECONDS)
+                    .execute(() -> all.forEach(ProcessHandle::destroyForcibly));
         }
     }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
+import io.varve.client.internal.messages.ReturnableDelivery;
 
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Delivery;
@@ -11,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A delivery that remembers its decision. Thread-safe. */
-final class FakeDelivery implements Delivery<byte[], byte[]> {
+final class FakeDelivery implements Delivery<byte[], byte[]>, ReturnableDelivery {
     final CompletableFuture<String> decision = new CompletableFuture<>();
     private final ConsumerRecord<byte[], byte[]> record;
     private final CompletableFuture<Void> confirmation;
@@ -68,6 +69,11 @@ final class FakeDelivery implements Delivery<byte[], byte[]> {
     @Override
     public CompletableFuture<Void> renew() {
         return confirmation;
+    }
+
+    @Override
+    public CompletableFuture<Void> giveBack() {
+        return decide("return");
     }
 
     private CompletableFuture<Void> decide(String what) {

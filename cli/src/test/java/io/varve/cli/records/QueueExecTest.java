@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
+import static org.awaitility.Awaitility.await;
+import java.util.concurrent.TimeUnit;
+import java.nio.file.Files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -126,7 +129,48 @@ class QueueExecTest {
         assertThat(new RecordProcess("exit 4").run("mailers", large)).isEqualTo(4);
     }
 
+    @Test
+    void shouldGiveACommandItsRecordInAFormat() throws Exception {
+        RecordProcess command = new RecordProcess(
+                "read offset value && test \"$offset $value\" = '0 ann'", RecordFormat.parse("%o %v\\n")::write, null);
+
+        assertThat(command.run("mailers", FakeDelivery.of("ann").get(0))).isZero();
+    }
+
+    @Test
+    void shouldEndACommandAtItsTimeoutEvenIfItDoesNotReadItsInput() throws InterruptedException {
+        List<FakeDelivery> all = FakeDelivery.of("x".repeat(1 << 20));
+        RecordProcess command = new RecordProcess("exec sleep 600", RecordProcess.Input.VALUE, Duration.ofMillis(50));
+
+        worker(command, all, 1, 1).run((threads, handler) -> new Threads(all, threads, handler));
+
+        assertThat(FakeDelivery.decisions(all))
+                .containsExactly("release: the command ran for longer than the --job-timeout of 50ms");
+    }
+
+    @Test
+    void shouldReturnTheRecordOfACommandThatOutlastsTheGracePeriod(@TempDir Path directory) throws InterruptedException {
+        List<FakeDelivery> all = FakeDelivery.of("a");
+        Path started = directory.resolve("started");
+        // The command's input ends only after the worker has registered it.
+        QueueExec worker = worker(new RecordProcess("cat > /dev/null; : > " + started + "; exec sleep 600"), all, 1, 1);
+
+        worker.run((threads, handler) -> {
+            Threads running = new Threads(all, threads, handler);
+            await().until(() -> Files.exists(started));
+            worker.stop();
+            return running;
+        });
+
+        assertThat(FakeDelivery.decisions(all)).containsExactly("return");
+    }
+
     private void run(String command, List<FakeDelivery> all, long limit, int concurrency) throws InterruptedException {
+        worker(new RecordProcess(command), all, limit, concurrency)
+                .run((threads, handler) -> new Threads(all, threads, handler));
+    }
+
+    private QueueExec worker(RecordProcess command, List<FakeDelivery> all, long limit, int concurrency) {
         Console console = new Console(
                 InputStream.nullInputStream(),
                 OutputStream.nullOutputStream(),
@@ -135,8 +179,7 @@ class QueueExecTest {
                 Map.of());
         QueueWork work = new QueueWork(
                 console, "mailers", limit, () -> !FakeDelivery.decisions(all).contains("none"));
-        new QueueExec(console, new RecordProcess(command), work, concurrency)
-                .run((threads, handler) -> new Threads(all, threads, handler));
+        return new QueueExec(console, command, work, concurrency, Duration.ofMillis(10));
     }
 
     /** Each thread takes the next record as soon as its handler returns. */
@@ -178,8 +221,10 @@ class QueueExecTest {
 
         @Override
         public boolean drain(Duration timeout) {
-            close();
-            return true;
+            closed.complete(true);
+            return ended.thenApply(done -> true)
+                    .completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
         }
 
         @Override

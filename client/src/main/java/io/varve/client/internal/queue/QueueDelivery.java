@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.queue;
+import io.varve.client.internal.messages.ReturnableDelivery;
 
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Delivery;
@@ -12,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link Delivery} of a {@link Worker}, whose lock guards the mutable fields. <i>Thread-safe.</i> */
-final class QueueDelivery<K, V> implements Delivery<K, V> {
+final class QueueDelivery<K, V> implements Delivery<K, V>, ReturnableDelivery {
     /** A node keeps only 200 bytes of a reason. */
     private static final int MAX_REASON_CHARS = 200;
 
@@ -65,6 +66,11 @@ final class QueueDelivery<K, V> implements Delivery<K, V> {
     @Override
     public CompletableFuture<Void> renew() {
         return decide(AckAction.ACK_ACTION_RENEW, Decision.BACK_OFF, "");
+    }
+
+    @Override
+    public CompletableFuture<Void> giveBack() {
+        return decide(AckAction.ACK_ACTION_RETURN, Decision.BACK_OFF, "");
     }
 
     private CompletableFuture<Void> decide(AckAction action, long delayMillis, String reason) {
