@@ -209,6 +209,7 @@ public final class VarveCommand implements Runnable {
                 console.takesColour() && console.terminals().contains("1") ? Ansi.ON : Ansi.OFF));
         command.setOut(new PrintWriter(console.out(), true, StandardCharsets.UTF_8));
         command.setErr(new PrintWriter(console.err(), true));
+        command.setExecutionStrategy(VarveCommand::execute);
         command.setParameterExceptionHandler((mistake, args) -> {
             CommandFailure failure = UsageErrors.describe(mistake);
             Failures.print(failure, asksForJson(args), console);
@@ -222,6 +223,17 @@ public final class VarveCommand implements Runnable {
             return Failures.of(thrown).status().code();
         });
         return command;
+    }
+
+    /** With {@code --help}, picocli ignores the words that it does not know, and would show the help of another command. */
+    private static int execute(CommandLine.ParseResult parsed) {
+        for (CommandLine.ParseResult level = parsed; level != null; level = level.subcommand()) {
+            List<String> unknown = level.unmatched();
+            if (!level.commandSpec().subcommands().isEmpty() && !unknown.isEmpty() && !unknown.get(0).startsWith("-")) {
+                throw new CommandLine.UnmatchedArgumentException(level.commandSpec().commandLine(), unknown);
+            }
+        }
+        return new CommandLine.RunLast().execute(parsed);
     }
 
     /** Known before the command line is understood, because mistakes in it are told the same way. */

@@ -43,16 +43,23 @@ public final class WatchOptions {
         return interval != null;
     }
 
-    /** Looks; returns the exit code of the last look. A failure ends a watch like any command. */
+    /** Looks; returns the exit code of the last look. A watch outlasts an unavailable cluster; any other failure ends it. */
     public int run(Console console, Look look) {
         Duration pause = interval;
         while (true) {
             if (pause != null && console.terminals().contains("1")) {
                 console.print(CLEAR_SCREEN);
             }
-            int code = look.show();
-            if (pause == null || !look.again()) {
-                return code;
+            try {
+                int code = look.show();
+                if (pause == null || !look.again()) {
+                    return code;
+                }
+            } catch (RuntimeException failure) {
+                if (pause == null || Failures.of(failure).status() != ExitStatus.UNAVAILABLE) {
+                    throw failure;
+                }
+                console.err().println("note: " + Failures.of(failure).message() + "; trying again");
             }
             LockSupport.parkNanos(pause.toNanos());
         }

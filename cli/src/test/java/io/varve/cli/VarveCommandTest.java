@@ -26,6 +26,8 @@ class VarveCommandTest {
             topic lst                 | 'lst' is not a command of varve topic         | did you mean varve topic list?
             topic crate t             | 'crate' is not a command of varve topic       | did you mean varve topic create?
             prodcue t                 | 'prodcue' is not a command of varve           | did you mean varve produce?
+            xyzzy --help              | 'xyzzy' is not a command of varve             | see varve --help
+            topic lst -h              | 'lst' is not a command of varve topic         | did you mean varve topic list?
             xyzzy                     | 'xyzzy' is not a command of varve             | see varve --help
             topic list --bootstrp x   | '--bootstrp' is not an option of varve topic list | did you mean --bootstrap?
             produce t v extra         | 'extra' is one argument too many for varve produce | see varve produce --help

@@ -110,19 +110,20 @@ final class BenchConsume implements Callable<Integer> {
                             new TopicPartition(topic, partition.partition()),
                             partition.offsets().highWatermark()));
             List<TopicPartition> partitions = List.copyOf(ends.keySet());
-            BenchReport report = read(client, partitions, Math.min(records, there));
-            console.print(output.json() ? report.asJson() + "\n" : report.asText());
+            AtomicBoolean stopped = new AtomicBoolean();
+            try (Interruption interruption = Interruption.stopsBy(() -> stopped.set(true), FAREWELL)) {
+                BenchReport report = read(client, partitions, Math.min(records, there), stopped);
+                console.print(output.json() ? report.asJson() + "\n" : report.asText());
+            }
             return ExitStatus.OK.code();
         }
     }
 
-    private BenchReport read(VarveClient client, List<TopicPartition> partitions, long wanted) {
-        AtomicBoolean stopped = new AtomicBoolean();
+    private BenchReport read(VarveClient client, List<TopicPartition> partitions, long wanted, AtomicBoolean stopped) {
         try (Consumer<byte[], byte[]> consumer = client.consumer()
                         .prefetch(prefetch)
                         .maxPollRecords(RECORDS_PER_POLL)
                         .build();
-                Interruption interruption = Interruption.stopsBy(() -> stopped.set(true), FAREWELL);
                 Progress progress = Progress.of(console, topic, wanted)) {
             consumer.assign(partitions);
             if (warmup > 0) {

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.bench;
+import org.jspecify.annotations.Nullable;
+import io.varve.cli.Interruption;
 
 import io.varve.cli.AcksOption;
 import io.varve.cli.CommandFailure;
@@ -30,6 +32,7 @@ import picocli.CommandLine.Option;
             "Produce random records, and report throughput, latency and CPU time.",
             "Latency is the time from the send to the acknowledgement. Without --rate, records are sent as fast as the cluster accepts them, so most of the latency is"
                     + " time spent in the producer's buffer. CPU time is reported in seconds per GB, for the client and for the nodes.",
+            "Sends that fail while the cluster is unavailable are counted, and the run continues. Ctrl-C ends it with a report.",
         },
         footerHeading = "%nExamples:%n",
         footer = {
@@ -39,6 +42,9 @@ import picocli.CommandLine.Option;
         })
 final class BenchProduce implements Callable<Integer> {
     private static final int MAX_KEYS = 1_000_000;
+
+    /** After Ctrl-C, the records in flight can take the producer's whole delivery timeout. */
+    private static final Duration FAREWELL = Duration.ofSeconds(35);
 
     private final Console console;
 
@@ -96,11 +102,18 @@ final class BenchProduce implements Callable<Integer> {
         @Option(
                 names = "--records",
                 paramLabel = "N",
-                defaultValue = "1m",
                 converter = Units.Count.class,
-                description =
-                        "The total number of records, such as 500 or 100k (default: ${DEFAULT-VALUE}, one million).")
-        long records = 1_000_000;
+                description = "The total number of records, such as 500 or 100k (default: 1m, one million; no limit with --duration).")
+        @Nullable
+        Long records;
+
+        @Option(
+                names = "--duration",
+                paramLabel = "TIME",
+                converter = Units.Time.class,
+                description = "Stop the measurement after this time, such as 30s or 5m (default: no limit).")
+        @Nullable
+        Duration duration;
 
         @Option(
                 names = "--warmup",
@@ -177,6 +190,10 @@ final class BenchProduce implements Callable<Integer> {
                 defaultValue = "none",
                 description = "The compression codec: none, gzip, snappy, lz4 or zstd (default: ${DEFAULT-VALUE}).")
         Codec codec = Codec.NONE;
+
+        long records() {
+            return records != null ? records : duration == null ? 1_000_000 : Long.MAX_VALUE;
+        }
     }
 
     BenchProduce(Console console) {
@@ -185,7 +202,7 @@ final class BenchProduce implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
-        if (producers < 1 || load.records < producers || load.size < 1) {
+        if (producers < 1 || load.records() < producers || load.size < 1) {
             throw CommandFailure.usage(
                     "the benchmark needs at least one producer, one record per producer, and one byte per record",
                     "see varve bench produce --help");
@@ -211,11 +228,9 @@ final class BenchProduce implements Callable<Integer> {
             List<Producer<byte[], byte[]>> all =
                     clients.stream().map(this::producer).toList();
             ProduceLoad run = new ProduceLoad(console, all, topic, load);
-            BenchReport report = run.run(nodes.pids(connection.bootstrap(console)), setting(described));
-            if (output.json()) {
-                console.println(report.asJson());
-            } else {
-                console.print(report.asText());
+            try (Interruption interruption = Interruption.stopsBy(run::stop, FAREWELL)) {
+                BenchReport report = run.run(nodes.pids(connection.bootstrap(console)), setting(described));
+                console.print(output.json() ? report.asJson() + "\n" : report.asText());
             }
             run.firstFailure().ifPresent(failure -> {
                 throw failure;

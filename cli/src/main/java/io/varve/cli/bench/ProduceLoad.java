@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.bench;
+import io.varve.cli.ExitStatus;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
@@ -30,7 +31,6 @@ final class ProduceLoad {
 
     private static final int KEY_BYTES = 16;
 
-    private static final Duration FAREWELL = Duration.ofSeconds(30);
     private static final long TICK_NANOS = 100_000_000;
 
     private final Console console;
@@ -67,29 +67,39 @@ final class ProduceLoad {
         return Optional.ofNullable(failure.get());
     }
 
+    /** Ends the run early. Any thread may call it. */
+    void stop() {
+        stopped = true;
+    }
+
     BenchReport run(List<Long> nodePids, Map<String, Object> setting) throws InterruptedException {
-        try (Interruption interruption = Interruption.stopsBy(() -> stopped = true, FAREWELL)) {
-            if (load.warmup > 0) {
-                sendAll(load.warmup, Progress.none());
-                latency.reset();
-                acknowledged.reset();
-            }
-            long retriesBefore = retries();
-            CpuMeter cpu = CpuMeter.start(nodePids, console);
-            long startNanos = System.nanoTime();
-            try (Progress progress = Progress.of(console, topic, load.records)) {
-                sendAll(load.records, progress);
-            }
-            long bytes = acknowledged.sum() * load.size;
-            Throughput throughput = Throughput.since(startNanos, acknowledged.sum(), bytes);
-            return new BenchReport(
-                    throughput,
-                    failed.sum(),
-                    retries() - retriesBefore,
-                    Optional.of(latency.getIntervalHistogram()),
-                    cpu.stop(bytes),
-                    setting);
+        if (load.warmup > 0) {
+            sendAll(load.warmup, () -> {});
+            latency.reset();
+            acknowledged.reset();
         }
+        long retriesBefore = retries();
+        CpuMeter cpu = CpuMeter.start(nodePids, console);
+        long startNanos = System.nanoTime();
+        Duration duration = load.duration;
+        try (Progress progress = Progress.of(console, topic, duration == null ? load.records() : duration.toSeconds())) {
+            sendAll(load.records(), () -> {
+                Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+                progress.stepTo(duration == null ? acknowledged.sum() : elapsed.toSeconds());
+                if (duration != null && elapsed.compareTo(duration) >= 0) {
+                    stop();
+                }
+            });
+        }
+        long bytes = acknowledged.sum() * load.size;
+        Throughput throughput = Throughput.since(startNanos, acknowledged.sum(), bytes);
+        return new BenchReport(
+                throughput,
+                failed.sum(),
+                retries() - retriesBefore,
+                Optional.of(latency.getIntervalHistogram()),
+                cpu.stop(bytes),
+                setting);
     }
 
     private long retries() {
@@ -97,7 +107,7 @@ final class ProduceLoad {
     }
 
     /** Returns when everything sent has its outcome. */
-    private void sendAll(long records, Progress progress) throws InterruptedException {
+    private void sendAll(long records, Runnable onTick) throws InterruptedException {
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < producers.size(); i++) {
             Producer<byte[], byte[]> producer = producers.get(i);
@@ -109,7 +119,7 @@ final class ProduceLoad {
         for (Thread thread : threads) {
             while (thread.isAlive()) {
                 thread.join(TimeUnit.NANOSECONDS.toMillis(TICK_NANOS));
-                progress.stepTo(acknowledged.sum());
+                onTick.run();
             }
         }
     }
@@ -117,7 +127,7 @@ final class ProduceLoad {
     private void send(Producer<byte[], byte[]> producer, long records) {
         double intervalNanos = load.rate == 0 ? 0 : 1e9 * producers.size() / load.rate;
         long beganNanos = System.nanoTime();
-        for (long i = 0; i < records && !stopped && failure.get() == null; i++) {
+        for (long i = 0; i < records && !stopped; i++) {
             // With a rate, a late record counts from when it was due: else a stall would hide itself.
             long dueNanos = load.rate == 0 ? System.nanoTime() : waitUntil(beganNanos + (long) (i * intervalNanos));
             byte[] value = values[(int) (i % VALUES)];
@@ -143,7 +153,11 @@ final class ProduceLoad {
                     TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - dueNanos), TimeUnit.MINUTES.toMicros(2)));
         } else {
             failed.increment();
-            failure.compareAndSet(null, Failures.of(error));
+            CommandFailure why = Failures.of(error);
+            failure.compareAndSet(null, why);
+            if (why.status() != ExitStatus.UNAVAILABLE) { // Every other send would fail in the same way.
+                stop();
+            }
         }
     }
 }

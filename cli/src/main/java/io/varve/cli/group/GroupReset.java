@@ -95,7 +95,7 @@ final class GroupReset implements Callable<Integer> {
                             "omit --topic, or give --to another position");
                 }
                 request.addAllResets(
-                        OffsetsFile.read(UserPath.of(to.substring(FILE.length()), console.environment()), group));
+                        OffsetsFile.read(UserPath.of(to.substring(FILE.length()), console.environment()), group, note -> console.err().println("note: " + note)));
             }
             OffsetReset position = to.startsWith(FILE)
                     ? OffsetReset.getDefaultInstance()

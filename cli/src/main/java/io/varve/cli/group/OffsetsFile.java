@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.group;
+import java.util.function.Consumer;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.InputFile;
@@ -40,6 +41,9 @@ final class OffsetsFile {
     private final String group;
     private final Map<TopicPartition, Row> rows = new LinkedHashMap<>();
     private final Set<String> otherGroups = new TreeSet<>();
+    /** The lines above a table without a header that have the cells of a row but no number, by line number. */
+    private final Map<Integer, List<String>> titles = new LinkedHashMap<>();
+
     private List<String> separators = SEPARATORS;
     private @Nullable OffsetColumns header;
     private String headerSeparator = "";
@@ -55,13 +59,28 @@ final class OffsetsFile {
         this.group = plain(group);
     }
 
-    /** Returns the rows of this group, which are all rows if the file has no group column. */
-    static List<OffsetReset> read(Path file, String group) {
+    /**
+     * Returns the rows of this group, which are all rows if the file has no group column.
+     *
+     * @param notes is told of a line that has the cells of a row, and is taken for a title
+     */
+    static List<OffsetReset> read(Path file, String group, Consumer<String> notes) {
         OffsetsFile reader = new OffsetsFile(file, group);
         for (String line : InputFile.read(file).split("\\R", -1)) {
             reader.take(plain(line));
         }
-        return reader.finish();
+        List<OffsetReset> resets = reader.finish();
+        reader.titles.forEach((number, cells) -> notes.accept(reader.checkTitle(number, cells)));
+        return resets;
+    }
+
+    /** Returns a note, or refuses a line that names a topic of the table, because it is then a row with mistyped numbers. */
+    private String checkTitle(int number, List<String> cells) {
+        String where = "line %d of %s, '%s'".formatted(number, file, String.join(",", cells));
+        if (rows.keySet().stream().anyMatch(row -> row.topic().equals(cells.get(cells.size() - 3)))) {
+            throw CommandFailure.usage(where + ": its partition and offset are not numbers", FORM);
+        }
+        return "skipped " + where + ", which has no numbers";
     }
 
     /** Turns no-break spaces, full-width digits and typographic quotes into their ASCII forms. */
@@ -87,8 +106,16 @@ final class OffsetsFile {
         try {
             if (!numbers && (above || !comment) && takeHeader(line, comment)) {
                 doubt = above ? null : doubt;
+                if (above) {
+titles.clear();
+}
             } else if (!comment && (numbers || !above)) {
                 takeRow(line);
+            } else if (!comment) {
+                List<String> cells = rowCells(line);
+                if (cells.size() == OffsetColumns.PLAIN.count() || cells.size() == OffsetColumns.WITH_GROUP.count()) {
+                    titles.put(lineNumber, cells);
+                }
             }
         } catch (IllegalArgumentException e) {
             if (comment && !line.matches(".*[,;|\\t].*")) {

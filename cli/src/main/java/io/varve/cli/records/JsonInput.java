@@ -147,8 +147,7 @@ final class JsonInput implements RecordSource {
             return null;
         }
         try {
-            return OffsetDateTime.parse(time.textValue() == null ? "" : time.textValue())
-                    .toInstant()
+            return IsoTimes.withZone(time.textValue() == null ? "" : time.textValue())
                     .toEpochMilli();
         } catch (DateTimeException | ArithmeticException e) {
             throw invalid("\"timestamp\" must be a time such as \"2026-01-31T12:00:00.000Z\", not " + time);

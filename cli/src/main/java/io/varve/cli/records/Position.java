@@ -93,21 +93,10 @@ public sealed interface Position {
             if (time.matches("\\d+")) {
                 return sinceTheEpoch(time);
             }
-            String iso = time.replaceFirst("^(\\S+) +(?=\\d)", "$1T").replace(" ", "");
-            return Instant.ofEpochMilli(atOrAfter(ofIso(iso)));
+            return Instant.ofEpochMilli(atOrAfter(IsoTimes.orUtc(time)));
         } catch (DateTimeException | ArithmeticException | NumberFormatException e) {
             throw invalid(text);
         }
-    }
-
-    private static Instant ofIso(String iso) {
-        if (!iso.contains("T")) {
-            return LocalDate.parse(iso).atStartOfDay(ZoneOffset.UTC).toInstant();
-        }
-        // A zone is a Z, or a sign behind the time of day.
-        return iso.matches(".*T.*[Z+-].*")
-                ? OffsetDateTime.parse(iso).toInstant()
-                : LocalDateTime.parse(iso).toInstant(ZoneOffset.UTC);
     }
 
     /** Records count in milliseconds: the first one at or after half a millisecond is that of the next. */

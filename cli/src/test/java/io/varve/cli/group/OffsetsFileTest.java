@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.group;
+import java.util.ArrayList;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -20,6 +21,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OffsetsFileTest {
     @TempDir
     private Path directory = Path.of("");
+
+    private final List<String> notes = new ArrayList<>();
+
+    @Test
+    void shouldSayThatItSkipsALineWithTheCellsOfARow() throws IOException {
+        assertThat(read("Export\npayments,O,five\norders,0,5".getBytes(StandardCharsets.UTF_8))).containsExactly("orders:0=5");
+
+        assertThat(notes).singleElement().asString().contains("skipped line 2", "payments,O,five");
+    }
 
     @ParameterizedTest
     @ValueSource(
@@ -70,6 +80,7 @@ class OffsetsFileTest {
             topic,partition,offset,new offset/a,0,5,6    | 1 | 'offset' and 'new offset'
             Topic offsets export/orders,0,5              | 1 | a title or a header
             orders,0,5/orders,O,5,checked                | 2 | the partition 'O'
+            orders,O,five/orders,1,5                     | 1 | are not numbers
             orders,0,5/Total,,5                          | 2 | the partition ''
             orders,0,5/orders,one,five                   | 2 | the partition 'one'
             """)
@@ -84,13 +95,13 @@ class OffsetsFileTest {
     void shouldRefuseAFileOfAnotherGroupAndOneThatIsMissing() {
         assertThatThrownBy(() -> read("shipping,orders,0,9".getBytes(StandardCharsets.UTF_8)))
                 .hasMessageEndingWith("has no line for group billing, only for shipping");
-        assertThatThrownBy(() -> OffsetsFile.read(directory.resolve("none"), "billing"))
+        assertThatThrownBy(() -> OffsetsFile.read(directory.resolve("none"), "billing", notes::add))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining("there is no file");
     }
 
     private List<String> read(byte[] content) throws IOException {
-        return OffsetsFile.read(Files.write(directory.resolve("offsets.csv"), content), "billing").stream()
+        return OffsetsFile.read(Files.write(directory.resolve("offsets.csv"), content), "billing", notes::add).stream()
                 .map(reset -> reset.getTopic() + ":" + reset.getPartition() + "=" + reset.getOffset())
                 .toList();
     }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
+import org.junit.jupiter.params.provider.ValueSource;
+import java.time.Instant;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -45,6 +47,15 @@ class JsonInputTest {
         RecordSource.InputRecord second = Objects.requireNonNull(source.next());
         assertThat(second.partition()).isNull();
         assertThat(second.timestampMillis()).isNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"2026-12-28 12:00:00Z", "2026-12-28T12:00:00+0000", "2026-12-28 13:00:00+01", "2026-12-28t12:00:00,000 UTC"})
+    void shouldReadTheUsualSpellingsOfATimestamp(String time) throws IOException {
+        RecordSource source = input("{\"value\":\"v\",\"timestamp\":\"" + time + "\"}");
+
+        assertThat(Objects.requireNonNull(source.next()).timestampMillis())
+                .isEqualTo(Instant.parse("2026-12-28T12:00:00Z").toEpochMilli());
     }
 
     @ParameterizedTest
