@@ -15,8 +15,8 @@ import java.util.OptionalLong;
  * @param listing the group's id, state, type and coordinator
  * @param epoch the group epoch, which increases with every change of members, subscriptions or partitions
  * @param assignor the partition assignor; may be empty if the group has no members
- * @param positions the progress in each partition that has a committed offset or is assigned to a member, ordered by
- *     topic and partition
+ * @param positions the progress in each partition of the topics in which the group has a committed offset or a
+ *     member, ordered by topic and partition
  * @param error present if the group could not be described, in which case only the group id is valid
  */
 public record GroupDescription(

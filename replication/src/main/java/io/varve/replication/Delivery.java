@@ -12,7 +12,7 @@ import java.util.List;
  * @param nextOffset where the reader is after these batches
  * @param leaderEpoch of the leader that answers
  * @param readNanos how long it took to find them; next to nothing in memory
- * @param aborted for a committed reader, the aborted transactions that have records among these batches, ascending by first offset (T16)
+ * @param aborted for a committed reader, the aborted transactions that have records or their marker among these batches, ascending by first offset (T16)
  */
 public record Delivery(
         ByteBuf batches,

@@ -146,7 +146,7 @@ final class MqttSessionExplanation {
                     "MQTT_SUBSCRIPTION_REFUSED",
                     "the node has refused " + count(described.getRefusedSubscriptions(), "subscription")
                             + " of this session, at the limit of " + described.getSubscriptionLimit(),
-                    "raise that limit or use wildcards, and then reconnect the client with a clean start"));
+                    "use wildcards, or raise the limit if it is a setting, and then reconnect the client with a clean start"));
         }
         if (described.getDroppedMessages() > 0) {
             response.addNotices(finding(

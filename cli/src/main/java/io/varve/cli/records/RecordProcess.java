@@ -43,6 +43,9 @@ final class RecordProcess {
     private final String command;
     private final Input input;
     private final @Nullable Duration timeout;
+    /** The processes that were sent SIGTERM, by their shell. */
+    private final Map<Process, List<ProcessHandle>> ending = new ConcurrentHashMap<>();
+
     private final AtomicLong runs = new AtomicLong();
     private final Set<Process> running = ConcurrentHashMap.newKeySet();
 
@@ -129,6 +132,19 @@ final class RecordProcess {
             isInTime.complete(true);
             running.remove(process);
             terminate(process);
+            awaitEnded(process);
+        }
+    }
+
+    /** A job that outlives its shell must not run beside the next delivery of its record. */
+    private void awaitEnded(Process shell) {
+        List<ProcessHandle> all = ending.remove(shell);
+        if (all != null) {
+            CompletableFuture.allOf(all.stream().map(ProcessHandle::onExit).toArray(CompletableFuture<?>[]::new))
+                    .thenApply(ended -> true)
+                    .completeOnTimeout(false, KILL_DELAY.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+            all.forEach(ProcessHandle::destroyForcibly);
         }
     }
 
@@ -142,13 +158,14 @@ final class RecordProcess {
 
     /** Sends SIGTERM, and later SIGKILL, to the commands that are still running and to their children. */
     void terminateAll() {
-        running.forEach(RecordProcess::terminate);
+        running.forEach(this::terminate);
     }
 
-    private static void terminate(Process process) {
+    private void terminate(Process process) {
         if (process.isAlive()) {
             // The shell ends first, or it would continue with its next command.
             List<ProcessHandle> all = Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
+            ending.putIfAbsent(process, all);
             all.forEach(ProcessHandle::destroy);
             CompletableFuture.delayedExecutor(KILL_DELAY.toMillis(), TimeUnit.MILLISECONDS)
                     .execute(() -> all.forEach(ProcessHandle::destroyForcibly));

@@ -51,6 +51,21 @@ class HubsTest {
     }
 
     @Test
+    void shouldDropNothingForASubscriberThatReadsSlowlyButSteadily() {
+        hub.subscribe("#", 0);
+        hub.acknowledges = false;
+        List<String> payloads = new ArrayList<>(publish(3000, 0));
+        for (int step = 0; step < 10; step++) {
+            hub.send(new FromDevice.Written(64 << 10));
+            payloads.addAll(publish(1, 0));
+        }
+
+        resumeReading();
+
+        assertThat(hub.payloads()).isEqualTo(payloads);
+    }
+
+    @Test
     void shouldDropAndCountOnlyQosZeroWhenTheSocketStaysFull() {
         hub.subscribe("#", 1);
         hub.acknowledges = false;

@@ -36,6 +36,7 @@ final class Attachment {
     final Map<String, Membership> memberships = new TreeMap<>();
     long sentBytes;
     long unwrittenBytes; // of QoS 0
+    long progressBytes; // of QoS 0 that were written since the socket last stopped counting as full
     boolean accepted;
     boolean subscribing;
     boolean askingRetained;

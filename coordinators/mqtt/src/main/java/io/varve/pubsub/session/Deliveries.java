@@ -156,10 +156,12 @@ final class Deliveries {
         return true;
     }
 
-    /** The socket has taken this many bytes of QoS 0. It counts as full until it has taken half of its window. */
+    /** The socket has taken this many bytes of QoS 0. It stops counting as full each time that it has taken half of its window. */
     void written(Attachment from, long bytes) {
         from.unwrittenBytes = Math.max(0, from.unwrittenBytes - bytes);
-        if (from.unwrittenBytes < UNWRITTEN_BYTES_MAX / 2) {
+        from.progressBytes += bytes;
+        if (from.progressBytes >= UNWRITTEN_BYTES_MAX / 2) {
+            from.progressBytes = 0;
             from.session.qosZero.unblocked();
         }
         wake(from.session);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
+import java.util.stream.Collectors;
 
 import static java.util.Objects.requireNonNull;
 
@@ -54,7 +55,7 @@ final class Groups {
         if (request.getKind() == ShareRequest.Kind.KIND_JOIN || (pull && member == null)) {
             join(request, responder);
         } else if (session != null && group != null && member != null) {
-            List<Ref> refs = request.getPositionsList().stream().map(Ref::of).toList();
+            Set<Ref> refs = request.getPositionsList().stream().map(Ref::of).collect(Collectors.toCollection(LinkedHashSet::new));
             if (request.getKind() == ShareRequest.Kind.KIND_DONE) {
                 refs.forEach(member.leased::remove);
             } else if (request.getKind() == ShareRequest.Kind.KIND_RENEW) {
@@ -90,7 +91,7 @@ final class Groups {
         Group.Member before = group.members.get(request.getMember());
         Group.Member member = new Group.Member(request.getMember());
         if (before != null) {
-            takeBack(session, group, before, List.of());
+            takeBack(session, group, before, Set.of());
         }
         member.verifyMillis = shard.cores.steadyMillis() + VERIFY_MILLIS;
         group.members.put(member.clientId, member);
@@ -126,7 +127,7 @@ final class Groups {
     }
 
     /** Ends the member's pull, and makes its messages pending again, except those that it still holds. */
-    private void takeBack(Session session, Group group, Group.Member member, List<Ref> held) {
+    private void takeBack(Session session, Group group, Group.Member member, Set<Ref> held) {
         answer(group, member, LinkResponse.newBuilder());
         List<Ref> leased = List.copyOf(member.leased);
         for (int i = leased.size() - 1; i >= 0; i--) {
@@ -192,7 +193,7 @@ final class Groups {
             Group group = requireNonNull(session.group);
             for (Group.Member member : group.members.values()) {
                 if (now - member.heardMillis >= LEASE_MILLIS) {
-                    takeBack(session, group, member, List.of());
+                    takeBack(session, group, member, Set.of());
                 } else if (now - member.heardMillis >= Calls.PARK_MILLIS) {
                     answer(group, member, LinkResponse.newBuilder());
                 }
@@ -219,7 +220,7 @@ final class Groups {
                     } else if (response.getStatus() == LinkResponse.Status.STATUS_REFUSED
                             && session.group == group
                             && group.members.remove(member.clientId, member)) {
-                        takeBack(session, group, member, List.of());
+                        takeBack(session, group, member, Set.of());
                         session.subscriptionsChanged = true;
                         shard.writer.changed(session);
                         if (group.members.isEmpty()) {

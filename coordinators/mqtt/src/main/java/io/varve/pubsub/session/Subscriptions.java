@@ -24,6 +24,9 @@ final class Subscriptions {
     /** With its other parts, a session must fit into one batch. */
     private static final int STORED_BYTES_MAX = 256 << 10;
 
+    /** The same for the positions of the subscriptions whose retained messages are still being sent. */
+    private static final int CURSOR_BYTES_MAX = 384 << 10;
+
     private final Shard shard;
     private final Set<Request> requests = new LinkedHashSet<>(); // in the order of their deadlines
 
@@ -210,21 +213,26 @@ final class Subscriptions {
                 return;
             }
             session.subscribing = null;
-            if (SessionRecords.subscriptions(session).getSerializedSize() > STORED_BYTES_MAX) {
-                refused(session, added.size(), "the " + STORED_BYTES_MAX + " bytes that store one session's filters");
-                fail(ReasonCodes.QUOTA_EXCEEDED);
-                return;
-            }
+            List<RetainedCursor> cursors = new ArrayList<>(session.retained);
+            cursors.removeIf(cursor -> withRetained.contains(cursor.getFilter()));
+            var encodedEnds = ends.encode();
             for (String filter : withRetained) {
-                session.retained.removeIf(cursor -> cursor.getFilter().equals(filter));
                 int first =
                         MqttFilters.hasWildcard(filter) ? 0 : shard.cores.view().shardOf(filter);
-                session.retained.add(RetainedCursor.newBuilder()
+                cursors.add(RetainedCursor.newBuilder()
                         .setFilter(filter)
-                        .addAllEnds(ends.encode())
+                        .addAllEnds(encodedEnds)
                         .setShard(first)
                         .build());
             }
+            if (SessionRecords.subscriptions(session).getSerializedSize() > STORED_BYTES_MAX
+                    || cursors.stream().mapToLong(RetainedCursor::getSerializedSize).sum() > CURSOR_BYTES_MAX) {
+                refused(session, reasons.size(), "the " + STORED_BYTES_MAX + " bytes that store one session's filters");
+                fail(ReasonCodes.QUOTA_EXCEEDED);
+                return;
+            }
+            session.retained.clear();
+            session.retained.addAll(cursors);
             finish();
         }
 

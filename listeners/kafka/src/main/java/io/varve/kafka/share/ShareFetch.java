@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.share;
+import java.util.ArrayList;
 
 import io.varve.broker.queue.AcquiredRecords;
 import io.varve.kafka.records.LeaderHints;
@@ -98,7 +99,8 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
                     if (isFetching) {
                         session.failures().forEach(response::addFailure);
                     }
-                    call.answer(response.data.setThrottleTimeMs(session.queue().throttleMillis()));
+                    response.data.setThrottleTimeMs(session.queue().throttleMillis());
+                    call.connection().execute(() -> response.send(call, session));
                 }));
     }
 
@@ -115,6 +117,7 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
     /** Lists only the partitions that have records, an error or acknowledgements. */
     private final class Response {
         final ShareFetchResponseData data = new ShareFetchResponseData();
+        private final List<AcquiredRecords> held = new ArrayList<>();
         private final Map<SharePartition, PartitionData> partitions = new HashMap<>();
 
         Response(int lockMillis, int topicsMax) {
@@ -146,10 +149,10 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
             SharePartition partition = new SharePartition(acquired.topicId(), acquired.partition());
             int bytes = acquired.sizeBytes();
             if (session.isClosed()) { // The locks have ended.
-                acquired.batches().release();
-                session.queue().flushed(bytes);
+                discard(session, acquired);
                 return;
             }
+            held.add(acquired);
             PartitionData to = of(partition)
                     .setRecords(new StoredRecords(
                             List.of(acquired.batches()),
@@ -162,6 +165,22 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
                                 .setLastOffset(range.lastOffset())
                                 .setDeliveryCount((short) Math.min(range.deliveryCount(), Short.MAX_VALUE)));
             }
+        }
+
+        /** Runs on the event loop of the request's connection, which can close before the session does. The locks then expire. */
+        void send(Call call, ShareSession session) {
+            if (call.connection().network().isOpen()) {
+                call.answer(data);
+            } else {
+                held.forEach(acquired -> discard(session, acquired));
+                call.finishSilently();
+            }
+        }
+
+        private static void discard(ShareSession session, AcquiredRecords acquired) {
+            int bytes = acquired.sizeBytes();
+            acquired.batches().release();
+            session.queue().flushed(bytes);
         }
 
         private PartitionData of(SharePartition partition) {
