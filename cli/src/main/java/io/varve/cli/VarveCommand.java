@@ -229,8 +229,11 @@ public final class VarveCommand implements Runnable {
     private static int execute(CommandLine.ParseResult parsed) {
         for (CommandLine.ParseResult level = parsed; level != null; level = level.subcommand()) {
             List<String> unknown = level.unmatched();
-            if (!level.commandSpec().subcommands().isEmpty() && !unknown.isEmpty() && !unknown.get(0).startsWith("-")) {
-                throw new CommandLine.UnmatchedArgumentException(level.commandSpec().commandLine(), unknown);
+            if (!level.commandSpec().subcommands().isEmpty()
+                    && !unknown.isEmpty()
+                    && !unknown.get(0).startsWith("-")) {
+                throw new CommandLine.UnmatchedArgumentException(
+                        level.commandSpec().commandLine(), unknown);
             }
         }
         return new CommandLine.RunLast().execute(parsed);

@@ -15,12 +15,17 @@ import picocli.CommandLine;
 
 class WatchOptionsTest {
     private final Console console = new Console(
-            InputStream.nullInputStream(), OutputStream.nullOutputStream(), new PrintStream(OutputStream.nullOutputStream()), "", Map.of());
+            InputStream.nullInputStream(),
+            OutputStream.nullOutputStream(),
+            new PrintStream(OutputStream.nullOutputStream()),
+            "",
+            Map.of());
 
     @Test
     void shouldKeepWatchingWhileTheClusterIsUnavailableButNotAfterAnotherFailure() {
         WatchOptions watch = CommandLine.populateCommand(new WatchOptions(), "--watch=1ms");
-        Iterator<ExitStatus> failures = List.of(ExitStatus.UNAVAILABLE, ExitStatus.UNAVAILABLE, ExitStatus.DENIED).iterator();
+        Iterator<ExitStatus> failures = List.of(ExitStatus.UNAVAILABLE, ExitStatus.UNAVAILABLE, ExitStatus.DENIED)
+                .iterator();
 
         assertThatThrownBy(() -> watch.run(console, () -> {
                     ExitStatus status = failures.next();

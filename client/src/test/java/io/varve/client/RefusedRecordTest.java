@@ -119,7 +119,9 @@ class RefusedRecordTest {
             assertThatThrownBy(() -> p.sendSync(record.deliverAt(Instant.now().plus(Duration.ofDays(8)))))
                     .isInstanceOf(InvalidRecordException.class)
                     .hasMessageContaining("topic t keeps records for 604800000 ms");
-            assertThat(p.sendSync(record.deliverAt(Instant.now().plus(Duration.ofDays(6)))).offset()).isZero();
+            assertThat(p.sendSync(record.deliverAt(Instant.now().plus(Duration.ofDays(6))))
+                            .offset())
+                    .isZero();
         }
     }
 

@@ -88,18 +88,19 @@ class TransformTest extends GroupFixture {
     void shouldCommitRecordByRecordAfterATimeoutAndEndAtARecordThatAloneExceedsIt() {
         send(0, "a", "b", "slow", "c");
         Duration timeout = Duration.ofMillis(500);
-        try (Subscription subscription = consumer().transform(
-                List.of("t"),
-                outputProducer().transactionTimeout(timeout),
-                (record, out) -> {
-                    out.send(ProducerRecord.of("out", record.value()));
-                    if (record.value().equals("slow")) {
-                        long endNanos = System.nanoTime() + timeout.toNanos();
-                        until(() -> System.nanoTime() - endNanos >= 0);
-                        cluster.transactions().abortNextCommit();
-                    }
-                },
-                timeout.minusMillis(1))) {
+        try (Subscription subscription = consumer()
+                .transform(
+                        List.of("t"),
+                        outputProducer().transactionTimeout(timeout),
+                        (record, out) -> {
+                            out.send(ProducerRecord.of("out", record.value()));
+                            if (record.value().equals("slow")) {
+                                long endNanos = System.nanoTime() + timeout.toNanos();
+                                until(() -> System.nanoTime() - endNanos >= 0);
+                                cluster.transactions().abortNextCommit();
+                            }
+                        },
+                        timeout.minusMillis(1))) {
             assertThatThrownBy(subscription.ended()::join)
                     .hasMessageContainingAll("offset 2 of t-0", "transactionTimeout is 500 ms");
         }

@@ -68,10 +68,12 @@ final class RecordTimes {
         }
         boolean isMarker = BatchHeader.isControl(batch, 0);
         // The base timestamp of a marker may be its delete horizon (T20).
-        long time =
-                BatchHeader.timestampType(batch, 0) == TimestampType.LOG_APPEND_TIME || isMarker
-                        ? BatchHeader.maxTimestamp(batch, 0)
-                        : BatchHeader.baseTimestamp(batch, 0);
-        return new Batch(new OffsetAnswer.Found(Math.max(offset, BatchHeader.baseOffset(batch, 0)), time, delivery.leaderEpoch()), isMarker);
+        long time = BatchHeader.timestampType(batch, 0) == TimestampType.LOG_APPEND_TIME || isMarker
+                ? BatchHeader.maxTimestamp(batch, 0)
+                : BatchHeader.baseTimestamp(batch, 0);
+        return new Batch(
+                new OffsetAnswer.Found(
+                        Math.max(offset, BatchHeader.baseOffset(batch, 0)), time, delivery.leaderEpoch()),
+                isMarker);
     }
 }

@@ -142,11 +142,12 @@ final class MqttSessionExplanation {
 
     private void checkLosses() {
         if (described.getRefusedSubscriptions() > 0) {
-            response.addProblems(finding(
-                    "MQTT_SUBSCRIPTION_REFUSED",
-                    "the node has refused " + count(described.getRefusedSubscriptions(), "subscription")
-                            + " of this session, at the limit of " + described.getSubscriptionLimit(),
-                    "use wildcards, or raise the limit if it is a setting, and then reconnect the client with a clean start"));
+            response.addProblems(
+                    finding(
+                            "MQTT_SUBSCRIPTION_REFUSED",
+                            "the node has refused " + count(described.getRefusedSubscriptions(), "subscription")
+                                    + " of this session, at the limit of " + described.getSubscriptionLimit(),
+                            "use wildcards, or raise the limit if it is a setting, and then reconnect the client with a clean start"));
         }
         if (described.getDroppedMessages() > 0) {
             response.addNotices(finding(

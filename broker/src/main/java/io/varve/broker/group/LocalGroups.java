@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.group;
-import io.varve.metadata.image.MetadataImage;
 
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.error.BrokerException;
@@ -12,6 +11,7 @@ import io.varve.group.GroupClient;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
 import io.varve.group.TransactionalProducer;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardGroupCallRequest;
 import io.varve.proto.internal.v1.ForwardGroupCallResponse;
@@ -247,8 +247,10 @@ public final class LocalGroups {
                     .forEach(name -> all.computeIfAbsent(name, fresh).setMemberId(member.getMemberId()));
         }
         MetadataImage image = topic.image();
-        for (String read : all.keySet().stream().map(PartitionName::getTopic).distinct().toList()) {
-            int partitions = image.topic(read).map(found -> found.partitions().size()).orElse(0);
+        for (String read :
+                all.keySet().stream().map(PartitionName::getTopic).distinct().toList()) {
+            int partitions =
+                    image.topic(read).map(found -> found.partitions().size()).orElse(0);
             IntStream.range(0, partitions).forEach(partition -> all.computeIfAbsent(name(read, partition), fresh));
         }
         return all.values().stream().map(GroupOffset.Builder::build).toList();

@@ -29,7 +29,8 @@ public final class AccessControl {
             Operation.OPERATION_ALTER_CONFIGS);
 
     /** These calls are audited as changes, although they need only the permission to read or to write. */
-    private static final Set<String> CHANGING_CALLS = Set.of("ResetOffsets", "RemoveMembers", "ResetQueue", "Redrive", "AbortTransaction", "AlterShareGroupOffsets");
+    private static final Set<String> CHANGING_CALLS = Set.of(
+            "ResetOffsets", "RemoveMembers", "ResetQueue", "Redrive", "AbortTransaction", "AlterShareGroupOffsets");
 
     private final Supplier<MetadataImage> image;
     private final AccessMode firstMode;

@@ -301,7 +301,8 @@ class MqttDiagnosticsTest {
 
         assertThat(problem("lamp", "MQTT_SUBSCRIPTION_REFUSED").getMessage())
                 .contains("50 subscriptions", "mqtt.max.subscriptions, which is 100");
-        assertThat(only("MQTT_MESSAGES_DROPPED", explain("lamp").getNoticesList()).getMessage())
+        assertThat(only("MQTT_MESSAGES_DROPPED", explain("lamp").getNoticesList())
+                        .getMessage())
                 .contains("7 messages");
     }
 

@@ -33,7 +33,8 @@ class GroupLagsTest {
 
     private static long lag(TestDataPlane node, long committed, boolean inTime) {
         GroupDescription group = GroupDescription.newBuilder()
-                .addOffsets(GroupOffset.newBuilder().setTopic(TestDataPlane.NAME).setCommitted(committed))
+                .addOffsets(
+                        GroupOffset.newBuilder().setTopic(TestDataPlane.NAME).setCommitted(committed))
                 .build();
         return new GroupLags(node.plane.queries(), System::currentTimeMillis)
                 .fill(List.of(group), Caller.DEFAULT_TIMEOUT, inTime)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.group;
+import io.varve.proto.v1.CreateTopicsRequest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -89,6 +90,20 @@ class GroupOperationsTest {
         assertThat(describe(app, here).get(0).getOffsetsList())
                 .extracting(GroupOffset::getTopic)
                 .containsExactly("orders");
+    }
+
+    @Test
+    void shouldDescribeThePartitionsOfItsTopicsThatHaveNoCommit() {
+        var request = CreateTopicsRequest.newBuilder();
+        request.addTopicsBuilder().setName("wide").setPartitions(3);
+        node.broker.admin().topics().createTopics(Caller.cluster(), request.build()).join();
+        var commit = commit(here).toBuilder().clearOffsets();
+        commit.addOffsetsBuilder().setTopic("wide").setPartition(1).setOffset(5);
+        groups.commitOffsets(app, commit.build()).join();
+
+        assertThat(describe(app, here).get(0).getOffsetsList())
+                .extracting(GroupOffset::getCommitted)
+                .containsExactly(-1L, 5L, -1L);
     }
 
     @Test

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.bench;
-import org.jspecify.annotations.Nullable;
-import io.varve.cli.Interruption;
 
 import io.varve.cli.AcksOption;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Interruption;
 import io.varve.cli.OutputOptions;
 import io.varve.cli.Units;
 import io.varve.client.Acks;
@@ -22,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -103,7 +103,8 @@ final class BenchProduce implements Callable<Integer> {
                 names = "--records",
                 paramLabel = "N",
                 converter = Units.Count.class,
-                description = "The total number of records, such as 500 or 100k (default: 1m, one million; no limit with --duration).")
+                description =
+                        "The total number of records, such as 500 or 100k (default: 1m, one million; no limit with --duration).")
         @Nullable
         Long records;
 

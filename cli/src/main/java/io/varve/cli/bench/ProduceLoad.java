@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.bench;
-import io.varve.cli.ExitStatus;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
-import io.varve.cli.Interruption;
 import io.varve.cli.Progress;
 import io.varve.cli.Throughput;
 import io.varve.client.Producer;
@@ -82,7 +81,8 @@ final class ProduceLoad {
         CpuMeter cpu = CpuMeter.start(nodePids, console);
         long startNanos = System.nanoTime();
         Duration duration = load.duration;
-        try (Progress progress = Progress.of(console, topic, duration == null ? load.records() : duration.toSeconds())) {
+        try (Progress progress =
+                Progress.of(console, topic, duration == null ? load.records() : duration.toSeconds())) {
             sendAll(load.records(), () -> {
                 Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
                 progress.stepTo(duration == null ? acknowledged.sum() : elapsed.toSeconds());

@@ -94,8 +94,10 @@ final class GroupReset implements Callable<Integer> {
                             "--topic cannot be combined with --to file:NAME, because the file names the topics",
                             "omit --topic, or give --to another position");
                 }
-                request.addAllResets(
-                        OffsetsFile.read(UserPath.of(to.substring(FILE.length()), console.environment()), group, note -> console.err().println("note: " + note)));
+                request.addAllResets(OffsetsFile.read(
+                        UserPath.of(to.substring(FILE.length()), console.environment()),
+                        group,
+                        note -> console.err().println("note: " + note)));
             }
             OffsetReset position = to.startsWith(FILE)
                     ? OffsetReset.getDefaultInstance()

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.group;
-import java.util.function.Consumer;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.InputFile;
@@ -16,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -107,8 +107,8 @@ final class OffsetsFile {
             if (!numbers && (above || !comment) && takeHeader(line, comment)) {
                 doubt = above ? null : doubt;
                 if (above) {
-titles.clear();
-}
+                    titles.clear();
+                }
             } else if (!comment && (numbers || !above)) {
                 takeRow(line);
             } else if (!comment) {

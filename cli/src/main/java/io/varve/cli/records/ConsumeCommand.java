@@ -203,7 +203,9 @@ public final class ConsumeCommand implements Callable<Integer> {
                     from == null ? new Position.Beginning() : Position.parse(from, now),
                     to == null ? new Position.End() : Position.parse(to, now),
                     follow,
-                    new LogBounds.View(isolation, style != Style.RAW || (format != null && format.matches("(?s)jsonl?|.*%\\|.*"))));
+                    new LogBounds.View(
+                            isolation,
+                            style != Style.RAW || (format != null && format.matches("(?s)jsonl?|.*%\\|.*"))));
             printer = printer();
         } catch (InvalidFormatException e) {
             // kcat's way to say it.

@@ -18,7 +18,8 @@ final class IsoTimes {
 
     /** @throws java.time.DateTimeException if the text is not a date and a time with a zone */
     static Instant withZone(String text) {
-        return OffsetDateTime.parse(STANDARD.matcher(text).matches() ? text : normalized(text)).toInstant();
+        return OffsetDateTime.parse(STANDARD.matcher(text).matches() ? text : normalized(text))
+                .toInstant();
     }
 
     /** Also reads a date alone, and a time without a zone, as UTC. */
@@ -27,7 +28,9 @@ final class IsoTimes {
         if (!iso.contains("T")) {
             return LocalDate.parse(iso).atStartOfDay(ZoneOffset.UTC).toInstant();
         }
-        return iso.matches(".*T.*[Z+-].*") ? withZone(iso) : LocalDateTime.parse(iso).toInstant(ZoneOffset.UTC);
+        return iso.matches(".*T.*[Z+-].*")
+                ? withZone(iso)
+                : LocalDateTime.parse(iso).toInstant(ZoneOffset.UTC);
     }
 
     private static String normalized(String text) {

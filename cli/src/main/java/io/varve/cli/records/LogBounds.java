@@ -35,9 +35,10 @@ public final class LogBounds {
         this.admin = admin;
         this.partitions = List.copyOf(partitions);
         boolean isCommitted = view != null && view.isolation() == Isolation.READ_COMMITTED;
-        watermarks = new LinkedHashMap<>(view == null
-                ? resolve(Start.LATEST)
-                : ReadableEnds.of(admin, partitions, Isolation.READ_UNCOMMITTED, notices::add));
+        watermarks = new LinkedHashMap<>(
+                view == null
+                        ? resolve(Start.LATEST)
+                        : ReadableEnds.of(admin, partitions, Isolation.READ_UNCOMMITTED, notices::add));
         // In this order, only an open transaction puts a last stable offset below its high watermark.
         stable = isCommitted || (view != null && view.needsStableOffset())
                 ? ReadableEnds.of(admin, partitions, Isolation.READ_COMMITTED, notices::add)

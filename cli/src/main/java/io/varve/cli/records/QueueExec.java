@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
-import io.varve.client.internal.messages.ReturnableDelivery;
-import java.util.concurrent.TimeoutException;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
@@ -11,12 +9,14 @@ import io.varve.cli.records.QueueWork.Decision;
 import io.varve.client.Delivery;
 import io.varve.client.DeliveryHandler;
 import io.varve.client.Subscription;
+import io.varve.client.internal.messages.ReturnableDelivery;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
@@ -151,7 +151,8 @@ final class QueueExec {
 
     /** Ctrl-C and systemd signal the commands together with the worker, which may learn of it a moment after them. */
     private boolean wasInterrupted(int exitCode) throws InterruptedException {
-        return isTerminating || (RecordProcess.isStopSignal(exitCode) && stop.await(POLL_MILLIS, TimeUnit.MILLISECONDS));
+        return isTerminating
+                || (RecordProcess.isStopSignal(exitCode) && stop.await(POLL_MILLIS, TimeUnit.MILLISECONDS));
     }
 
     /** A mistyped command or a closed output would otherwise use up the deliveries of every record in the queue. */

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
-import io.varve.cli.Units;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
+import io.varve.cli.Units;
 import io.varve.client.QueueConsumerBuilder;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
@@ -52,15 +52,17 @@ final class QueueOptions {
             names = "--job-timeout",
             paramLabel = "TIME",
             converter = Units.Time.class,
-            description = "With --exec, end a command that runs for longer, and release its record (default: no limit).")
+            description =
+                    "With --exec, end a command that runs for longer, and release its record (default: no limit).")
     private @Nullable Duration jobTimeout;
 
     @Option(
             names = "--grace-period",
             paramLabel = "TIME",
             converter = Units.Time.class,
-            description = "With --exec, how long running commands may continue after Ctrl-C or SIGTERM. They are then ended, and"
-                    + " their records return to the queue without counting as failed (default: 10s).")
+            description =
+                    "With --exec, how long running commands may continue after Ctrl-C or SIGTERM. They are then ended, and"
+                            + " their records return to the queue without counting as failed (default: 10s).")
     private Duration grace = Duration.ofSeconds(10);
 
     /** What the other options of the command ask for. */
@@ -130,7 +132,13 @@ final class QueueOptions {
         }
     }
 
-    void run(Console console, ConnectionOptions connection, VarveClient client, Request request, RecordPrinter printer, RecordProcess.Input input)
+    void run(
+            Console console,
+            ConnectionOptions connection,
+            VarveClient client,
+            Request request,
+            RecordPrinter printer,
+            RecordProcess.Input input)
             throws InterruptedException {
         String name = Objects.requireNonNull(queue);
         List<String> topics = request.topics();
@@ -148,7 +156,12 @@ final class QueueOptions {
         if (exec == null || request.limit() == 0) {
             new QueuePrinting(console, printer, work).run(worker.topics(topics).build());
         } else {
-            new QueueExec(console, new RecordProcess(exec, input, jobTimeout), work, concurrency == null ? 1 : concurrency, grace)
+            new QueueExec(
+                            console,
+                            new RecordProcess(exec, input, jobTimeout),
+                            work,
+                            concurrency == null ? 1 : concurrency,
+                            grace)
                     .run((threads, handler) -> worker.concurrency(threads).listen(topics, handler));
         }
     }

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
-import io.varve.client.Isolation;
-import io.varve.client.internal.messages.AbortMarkers;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
@@ -13,10 +11,12 @@ import io.varve.cli.WaitIndicator;
 import io.varve.client.Consumer;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.ConsumerRecords;
+import io.varve.client.Isolation;
 import io.varve.client.OutOfRange;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.client.errors.WakeupException;
+import io.varve.client.internal.messages.AbortMarkers;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -126,7 +126,9 @@ final class Reading {
                 && consumer instanceof AbortMarkers markers
                 && markers.hasPassedAbortMarker()) {
             toldAborted = true;
-            console.err().println("note: the output includes the records of aborted transactions; add --isolation read_committed to leave them out");
+            console.err()
+                    .println(
+                            "note: the output includes the records of aborted transactions; add --isolation read_committed to leave them out");
         }
     }
 

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
-import io.varve.cli.Units;
-import org.jspecify.annotations.Nullable;
-import java.util.stream.Stream;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.CompletableFuture;
-import java.util.List;
-import java.time.Duration;
-import java.io.ByteArrayOutputStream;
 
 import io.varve.cli.CommandFailure;
+import io.varve.cli.Units;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Delivery;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A shell command that processes one record in each run. The record reaches it through standard input and the environment, and never through the
@@ -106,7 +106,8 @@ final class RecordProcess {
      *
      * @throws TimeoutException if the command took too long, and has been ended
      */
-    int run(String queue, Delivery<byte[], byte[]> delivery) throws IOException, InterruptedException, TimeoutException {
+    int run(String queue, Delivery<byte[], byte[]> delivery)
+            throws IOException, InterruptedException, TimeoutException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         input.write(ReadRecord.of(delivery, runs.getAndIncrement()), bytes);
         ProcessBuilder builder = new ProcessBuilder(SHELL, "-c", command)
@@ -125,7 +126,8 @@ final class RecordProcess {
             feed(process, bytes.toByteArray());
             int exitCode = process.waitFor();
             if (!isInTime.complete(true) && timeout != null && exitCode != 0) {
-                throw new TimeoutException("the command ran for longer than the --job-timeout of " + Units.span(timeout.toMillis()));
+                throw new TimeoutException(
+                        "the command ran for longer than the --job-timeout of " + Units.span(timeout.toMillis()));
             }
             return exitCode;
         } finally {
@@ -164,7 +166,8 @@ final class RecordProcess {
     private void terminate(Process process) {
         if (process.isAlive()) {
             // The shell ends first, or it would continue with its next command.
-            List<ProcessHandle> all = Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
+            List<ProcessHandle> all = Stream.concat(Stream.of(process.toHandle()), process.descendants())
+                    .toList();
             ending.putIfAbsent(process, all);
             all.forEach(ProcessHandle::destroy);
             CompletableFuture.delayedExecutor(KILL_DELAY.toMillis(), TimeUnit.MILLISECONDS)

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.group;
-import java.util.ArrayList;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,6 +10,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +26,8 @@ class OffsetsFileTest {
 
     @Test
     void shouldSayThatItSkipsALineWithTheCellsOfARow() throws IOException {
-        assertThat(read("Export\npayments,O,five\norders,0,5".getBytes(StandardCharsets.UTF_8))).containsExactly("orders:0=5");
+        assertThat(read("Export\npayments,O,five\norders,0,5".getBytes(StandardCharsets.UTF_8)))
+                .containsExactly("orders:0=5");
 
         assertThat(notes).singleElement().asString().contains("skipped line 2", "payments,O,five");
     }

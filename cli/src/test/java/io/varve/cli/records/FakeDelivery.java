@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
-import io.varve.client.internal.messages.ReturnableDelivery;
 
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Delivery;
+import io.varve.client.internal.messages.ReturnableDelivery;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

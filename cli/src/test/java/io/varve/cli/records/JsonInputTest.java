@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
-import org.junit.jupiter.params.provider.ValueSource;
-import java.time.Instant;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,10 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonInputTest {
     @Test
@@ -50,7 +50,13 @@ class JsonInputTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"2026-12-28 12:00:00Z", "2026-12-28T12:00:00+0000", "2026-12-28 13:00:00+01", "2026-12-28t12:00:00,000 UTC"})
+    @ValueSource(
+            strings = {
+                "2026-12-28 12:00:00Z",
+                "2026-12-28T12:00:00+0000",
+                "2026-12-28 13:00:00+01",
+                "2026-12-28t12:00:00,000 UTC"
+            })
     void shouldReadTheUsualSpellingsOfATimestamp(String time) throws IOException {
         RecordSource source = input("{\"value\":\"v\",\"timestamp\":\"" + time + "\"}");
 

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
-import static org.awaitility.Awaitility.await;
-import java.util.concurrent.TimeUnit;
-import java.nio.file.Files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.varve.cli.Console;
 import io.varve.client.DeliveryHandler;
@@ -16,6 +14,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +26,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -149,7 +149,8 @@ class QueueExecTest {
     }
 
     @Test
-    void shouldReturnTheRecordOfACommandThatOutlastsTheGracePeriod(@TempDir Path directory) throws InterruptedException {
+    void shouldReturnTheRecordOfACommandThatOutlastsTheGracePeriod(@TempDir Path directory)
+            throws InterruptedException {
         List<FakeDelivery> all = FakeDelivery.of("a");
         Path started = directory.resolve("started");
         // The command's input ends only after the worker has registered it.

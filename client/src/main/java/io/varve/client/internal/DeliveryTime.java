@@ -57,7 +57,8 @@ public final class DeliveryTime {
             if (retentionMs > 0 && delayMs >= retentionMs) {
                 return refused(
                         topic,
-                        "keeps records for " + retentionMs + " ms, so it would delete this one before its delay of " + delayMs + " ms is over",
+                        "keeps records for " + retentionMs + " ms, so it would delete this one before its delay of "
+                                + delayMs + " ms is over",
                         "raise the topic's retention.ms above the delay");
             }
         }
@@ -76,8 +77,8 @@ public final class DeliveryTime {
         return new ErrorDetails(
                 ErrorCode.INVALID_ARGUMENT,
                 "INVALID_RECORD",
-"topic " + topic + " " + problem,
-hint,
+                "topic " + topic + " " + problem,
+                hint,
                 false,
                 Outcome.NOT_APPLIED,
                 Map.of("topic", topic),

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
-import java.time.Duration;
 
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.ClusterMetadata;
@@ -10,6 +9,7 @@ import io.varve.proto.v1.NodeMetadata;
 import io.varve.proto.v1.PartitionMetadata;
 import io.varve.proto.v1.TopicMetadata;
 import io.varve.proto.v1.WorkPartition;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -182,7 +182,7 @@ public final class FakeCluster implements AutoCloseable {
                 .setTopicId(Uuids.toBytes(topic.id))
                 .setCompacted(topic.compacted)
                 .setDelayedDelivery(topic.allowsDelays)
-.setRetentionMs(Duration.ofDays(7).toMillis())
+                .setRetentionMs(Duration.ofDays(7).toMillis())
                 .setMaxMessageBytes(FakeNode.MAX_BATCH_BYTES);
         for (int i = 0; i < topic.logs.size(); i++) {
             FakeLog log = topic.log(i);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
-import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.ErrorReasons;
 
 import io.grpc.stub.StreamObserver;
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.EndTransactionRequest;
 import io.varve.proto.v1.EndTransactionResponse;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.InitTransactionsRequest;
 import io.varve.proto.v1.InitTransactionsResponse;
 import io.varve.proto.v1.TransactionServiceGrpc;
@@ -82,7 +82,8 @@ public final class FakeTransactions extends TransactionServiceGrpc.TransactionSe
             Identity identity = new Identity(request.getProducerId(), request.getProducerEpoch());
             if (request.getCommit() && abortsNextCommit) {
                 abortsNextCommit = false;
-                answer.onError(ErrorReasons.toStatus(ErrorReasons.error(ErrorReason.ERROR_REASON_TRANSACTION_ABORTABLE, "it timed out")));
+                answer.onError(ErrorReasons.toStatus(
+                        ErrorReasons.error(ErrorReason.ERROR_REASON_TRANSACTION_ABORTABLE, "it timed out")));
                 return;
             }
             if (request.getCommit() && committed.add(identity)) {

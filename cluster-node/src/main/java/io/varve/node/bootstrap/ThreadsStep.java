@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
-import com.google.common.util.concurrent.MoreExecutors;
-import java.util.concurrent.Executor;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
@@ -18,6 +17,7 @@ import io.varve.replication.producer.ProducerMemory;
 import io.varve.storage.ReadCache;
 import io.varve.transport.EventLoops;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
-import io.varve.memory.StateMemory;
 
+import io.varve.memory.StateMemory;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.CompactionConfig;
@@ -89,7 +89,8 @@ final class UpkeepStep implements NodeStep {
 
     private void startCompaction() {
         CompactionConfig compaction = config.timers().compaction();
-        Compactor starting = new Compactor(compaction, partitions.partitions().table(), disk, memory, InstantSource.system());
+        Compactor starting =
+                new Compactor(compaction, partitions.partitions().table(), disk, memory, InstantSource.system());
         compactor = starting;
         compactionTimer.every("compaction", compaction.checkInterval(), starting::look);
     }

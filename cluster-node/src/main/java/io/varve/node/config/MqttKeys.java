@@ -67,13 +67,14 @@ final class MqttKeys {
                             + " ones are refused. Raise it together with the heap.")
             .withDefaultNote(perHeap(CORES.sessionBytes() / MIB + " MiB"));
     private static final SettingKey<Integer> SUBSCRIPTIONS = whole(
-            "mqtt.max.subscriptions",
-            CORES.subscriptionsPerSession(),
-            1,
-            Integer.MAX_VALUE,
-            "subscriptions",
-            "The maximum number of subscriptions of one session. Further subscriptions are refused. Use the same"
-                    + " value on every node.").withDefaultNote("no limit");
+                    "mqtt.max.subscriptions",
+                    CORES.subscriptionsPerSession(),
+                    1,
+                    Integer.MAX_VALUE,
+                    "subscriptions",
+                    "The maximum number of subscriptions of one session. Further subscriptions are refused. Use the same"
+                            + " value on every node.")
+            .withDefaultNote("no limit");
     private static final SettingKey<Integer> RETAINED_MESSAGES = whole(
                     "mqtt.max.retained.messages",
                     count(CORES.retainedMessages(), HEAP_BYTES),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.upkeep;
-import io.varve.memory.StateMemory;
 
+import io.varve.memory.StateMemory;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.partition.HostedPartition;
 import io.varve.node.partition.PartitionTable;
@@ -47,7 +47,12 @@ public final class Compactor {
     private final InstantSource clock;
     private final CountDownLatch stopped = new CountDownLatch(1);
 
-    public Compactor(CompactionConfig config, PartitionTable partitions, DiskWatch disk, StateMemory memory, InstantSource clock) {
+    public Compactor(
+            CompactionConfig config,
+            PartitionTable partitions,
+            DiskWatch disk,
+            StateMemory memory,
+            InstantSource clock) {
         this.config = config;
         this.partitions = partitions;
         this.disk = disk;

@@ -50,7 +50,7 @@ class MqttMetricsTest {
                         "varve_mqtt_dropped_total{reason=\"too_large\"} 1.0",
                         "varve_mqtt_dropped_total{reason=\"retention\"} 40.0",
                         "varve_mqtt_refused_subscriptions_total 3.0",
-"varve_mqtt_scan_bytes_total 512.0");
+                        "varve_mqtt_scan_bytes_total 512.0");
         assertThat(node.traffic().getMqtt())
                 .extracting(MqttTraffic::getConnections, MqttTraffic::getPublished, MqttTraffic::getDelivered)
                 .containsExactly(1, 1L, 2L);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.partition;
-import io.varve.memory.StateMemory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.PooledByteBufAllocator;
+import io.varve.memory.StateMemory;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.DiskConfig;
@@ -62,7 +62,11 @@ class CompactionOfManyTest {
             }
             DiskWatch disk = new DiskWatch(new DiskConfig(0, 0, Duration.ofSeconds(1)), 1, data, health, why -> {});
             Compactor compactor = new Compactor(
-                    new CompactionConfig(Duration.ofMillis(1), 1 << 20, 1 << 20), table, disk, StateMemory.unbounded(), InstantSource.system());
+                    new CompactionConfig(Duration.ofMillis(1), 1 << 20, 1 << 20),
+                    table,
+                    disk,
+                    StateMemory.unbounded(),
+                    InstantSource.system());
 
             timer.every("compaction", Duration.ofMillis(1), compactor::look);
 

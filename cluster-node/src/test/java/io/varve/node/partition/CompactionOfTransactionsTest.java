@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.partition;
-import io.varve.memory.StateMemory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.varve.memory.StateMemory;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.DiskConfig;
 import io.varve.node.health.NodeHealth;
@@ -96,7 +96,8 @@ class CompactionOfTransactionsTest {
                 new CompactionConfig(Duration.ofSeconds(1), 1 << 30, 1 << 20),
                 table,
                 disk,
-                StateMemory.unbounded(), InstantSource.fixed(Instant.ofEpochMilli(5000)));
+                StateMemory.unbounded(),
+                InstantSource.fixed(Instant.ofEpochMilli(5000)));
     }
 
     @AfterEach

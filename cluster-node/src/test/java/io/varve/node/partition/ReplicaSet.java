@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.partition;
-import io.varve.memory.StateMemory;
 
 import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.varve.memory.StateMemory;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.DiskConfig;
 import io.varve.node.health.NodeHealth;
@@ -258,7 +258,8 @@ final class ReplicaSet implements AutoCloseable {
                             new CompactionConfig(Duration.ofSeconds(1), 1 << 30, 1 << 20),
                             table,
                             disk,
-                            StateMemory.unbounded(), InstantSource.fixed(Instant.ofEpochMilli(nowMillis)))
+                            StateMemory.unbounded(),
+                            InstantSource.fixed(Instant.ofEpochMilli(nowMillis)))
                     .look();
         }
 

@@ -6,7 +6,6 @@ import static io.varve.pubsub.TestDevice.options;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.proto.v1.MqttMessage;
-import io.varve.pubsub.device.FromDevice;
 import io.varve.pubsub.device.ReasonCodes;
 import io.varve.pubsub.link.MqttLimits;
 import io.varve.pubsub.link.MqttObserver.Drop;

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub;
-import java.util.UUID;
-import io.varve.pubsub.route.Route;
 
 import static io.varve.pubsub.TestDevice.message;
 import static io.varve.pubsub.TestDevice.options;
@@ -11,7 +9,9 @@ import io.varve.proto.v1.MqttMessage;
 import io.varve.pubsub.device.FromDevice;
 import io.varve.pubsub.device.ToDevice;
 import io.varve.pubsub.link.MqttStatus;
+import io.varve.pubsub.route.Route;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -105,7 +105,9 @@ class SubscriptionOptionsTest {
     void shouldNotSendTheOldRetainedValueOfANameThatAnInwardRouteHasTaken() {
         publish(message("in/a", "stale", 1).setRetain(true));
         publish(message("b", "current", 1).setRetain(true));
-        cluster.setRoutes(new Route("in/#", new UUID(0, 2), true, false, List.of()), TestCluster.ROUTES.list().get(0));
+        cluster.setRoutes(
+                new Route("in/#", new UUID(0, 2), true, false, List.of()),
+                TestCluster.ROUTES.list().get(0));
 
         subscriber.subscribe("#", 1);
         cluster.run(3000);

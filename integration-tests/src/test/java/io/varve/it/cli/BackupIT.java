@@ -27,7 +27,8 @@ class BackupIT {
     @Test
     void shouldRestoreOnlyCommittedRecords() throws IOException {
         varve.ok("topic", "create", "orders", "-p", "6");
-        try (VarveClient client = VarveClient.builder().bootstrap(CLUSTER.bootstrap()).build();
+        try (VarveClient client =
+                        VarveClient.builder().bootstrap(CLUSTER.bootstrap()).build();
                 Producer<String, String> producer = client.producer(Serde.string(), Serde.string())
                         .transactionalId("shop")
                         .transactionTimeout(Duration.ofMinutes(10))
@@ -39,7 +40,9 @@ class BackupIT {
                 assertThat(uncommitted.text()).contains("aborted", "committed", "open");
                 assertThat(uncommitted.err()).contains("records of aborted transactions", "that is open in orders-0");
 
-                assertThat(follow("Back up a topic").err()).contains("where a transaction was open").doesNotContain("aborted");
+                assertThat(follow("Back up a topic").err())
+                        .contains("where a transaction was open")
+                        .doesNotContain("aborted");
             }
         }
         varve.ok("topic", "delete", "orders", "-y");

@@ -394,14 +394,17 @@ class CliIT {
     @Test
     void shouldEndABenchmarkWithAReportAfterItsDurationOrASignal() throws Exception {
         assertThat(json("bench", "produce", "--topic", topic, "--rate", "100", "--duration", "1s", "-o", "json")
-                        .get("records").asLong())
+                        .get("records")
+                        .asLong())
                 .isPositive();
 
         Process endless = varve.start("bench", "produce", "--topic", topic + "-2", "--rate", "100", "-o", "json");
         try {
-            await().atMost(Duration.ofMinutes(2)).until(() -> varve.run("consume", topic + "-2", "-n", "1").out().length > 0);
+            await().atMost(Duration.ofMinutes(2))
+                    .until(() -> varve.run("consume", topic + "-2", "-n", "1").out().length > 0);
             endless.toHandle().destroy();
-            assertThat(JSON.readTree(endless.getInputStream()).get("records").asLong()).isPositive();
+            assertThat(JSON.readTree(endless.getInputStream()).get("records").asLong())
+                    .isPositive();
         } finally {
             endless.destroyForcibly();
         }

@@ -65,7 +65,8 @@ class QueuesIT {
         assertThat(refused.err()).contains("delayed.delivery");
 
         text("topic alter reminders --set delayed.delivery=true");
-        assertThat(varve.run("produce", "reminders", "--delay", "8d", "never").err()).contains("retention.ms");
+        assertThat(varve.run("produce", "reminders", "--delay", "8d", "never").err())
+                .contains("retention.ms");
         text("produce reminders --delay 1h later");
         text("produce reminders --deliver-at 2020-01-31 overdue");
         Varve.Ended worker = varve.run("consume", "reminders", "--queue", "reminding");

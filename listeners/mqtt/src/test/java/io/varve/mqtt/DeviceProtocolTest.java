@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mqtt;
-import java.util.stream.Collectors;
 
 import static io.varve.mqtt.Packets.CONNECT_3;
 import static io.varve.mqtt.Packets.CONNECT_5;
@@ -23,6 +22,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -164,7 +164,8 @@ class DeviceProtocolTest {
 
         node.session().hold(false);
 
-        client.expect(IntStream.rangeClosed(1, 100).mapToObj("50[%04X]"::formatted).collect(Collectors.joining()));
+        client.expect(
+                IntStream.rangeClosed(1, 100).mapToObj("50[%04X]"::formatted).collect(Collectors.joining()));
         assertThat(client.ended).isFalse();
     }
 

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.mqtt.device;
-import io.varve.broker.security.ClientText;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
 
 import static java.util.Objects.requireNonNull;
 
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.security.Caller;
+import io.varve.broker.security.ClientText;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.proto.internal.v1.AttachConnection;
 import io.varve.proto.v1.MqttMessage;
@@ -23,6 +21,8 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One authenticated client's way to its session, which applies its ACLs, its quotas and the produce budget. Packets are collected until
@@ -163,7 +163,11 @@ public final class Device {
     public void subscriptionsRefused(int count, String why) {
         devices.observer().subscriptionsRefused(count);
         if (devices.mayLogRefusal()) {
-            LOG.warn("refused {} subscriptions of the MQTT client \"{}\": {}", count, ClientText.escaped(clientId(), 100), why);
+            LOG.warn(
+                    "refused {} subscriptions of the MQTT client \"{}\": {}",
+                    count,
+                    ClientText.escaped(clientId(), 100),
+                    why);
         }
     }
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue.dead;
-import io.varve.memory.StateMemory;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.varve.broker.data.DataPlane;
@@ -9,6 +8,7 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.peer.ImageWatch;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.queue.dead.DeadLetter.Omission;
+import io.varve.memory.StateMemory;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
@@ -70,7 +70,8 @@ public final class DeadLetterWriter {
     private final Map<CompletableFuture<Void>, Runnable> waiting = new LinkedHashMap<>(); // guarded by this
     private int readers; // guarded by this
 
-    public DeadLetterWriter(DataPlane plane, PeerCalls peers, Supplier<MetadataImage> image, ImageWatch watch, StateMemory memory) {
+    public DeadLetterWriter(
+            DataPlane plane, PeerCalls peers, Supplier<MetadataImage> image, ImageWatch watch, StateMemory memory) {
         this(plane, peers, image, watch, memory, PLAN_TIME, STEP_TIMEOUT);
     }
 
@@ -250,8 +251,7 @@ public final class DeadLetterWriter {
         if (othersBytes >= limitBytes) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
-                    "the node has " + othersBytes + " bytes of dead letters in flight, and the limit is "
-                            + limitBytes,
+                    "the node has " + othersBytes + " bytes of dead letters in flight, and the limit is " + limitBytes,
                     "if this persists, check the dead-letter topics with: varve cluster health");
         }
         if (leader == peers.self()) {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue.dead;
-import io.varve.memory.StateMemory;
 
 import static io.varve.broker.fixture.TestProducer.refusal;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -20,6 +19,7 @@ import io.varve.broker.fixture.TestPeers;
 import io.varve.broker.fixture.TestProducer;
 import io.varve.broker.peer.ImageWatch;
 import io.varve.broker.security.Caller;
+import io.varve.memory.StateMemory;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.PartitionImage;
@@ -333,7 +333,8 @@ class DeadLetterWriterTest {
         node.fill(1, 1, 10);
         SilentPeers silent = new SilentPeers();
         DeadLetterBatch batch = writer.plan(SOURCE, "dlq", dead(0), null).join();
-        var copy = new DeadLetterWriter(node.plane, silent, node.image, watch, StateMemory.unbounded()).copy(SOURCE, batch, dead(0));
+        var copy = new DeadLetterWriter(node.plane, silent, node.image, watch, StateMemory.unbounded())
+                .copy(SOURCE, batch, dead(0));
         silent.called.join();
 
         PartitionImage before = node.image.get().partition(target, 0).orElseThrow();
@@ -348,7 +349,8 @@ class DeadLetterWriterTest {
     }
 
     private DeadLetterWriter writer(Duration planTime, Duration readTimeout) {
-        return new DeadLetterWriter(node.plane, peers, node.image, watch, StateMemory.unbounded(), planTime, readTimeout);
+        return new DeadLetterWriter(
+                node.plane, peers, node.image, watch, StateMemory.unbounded(), planTime, readTimeout);
     }
 
     private UUID target(int leader, Map<String, String> configs) throws Exception {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.consume;
-import io.varve.record.TransactionMarker;
 
 import io.netty.buffer.ByteBuf;
 import io.varve.client.internal.Connections;
@@ -8,6 +7,7 @@ import io.varve.record.BatchCheck;
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
 import io.varve.record.InvalidBatchException;
+import io.varve.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.consume;
-import io.varve.client.internal.messages.AbortMarkers;
 
 import io.varve.client.Consumer;
 import io.varve.client.ConsumerGroupMetadata;
@@ -25,6 +24,7 @@ import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.InternalErrors;
 import io.varve.client.internal.MembershipSettings;
 import io.varve.client.internal.OffsetLookup;
+import io.varve.client.internal.messages.AbortMarkers;
 import io.varve.proto.v1.GroupSubscription;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.listen;
-import io.varve.client.internal.Exceptions;
-import io.varve.client.ErrorDetails;
 
 import io.varve.client.ConsumerRecord;
 import io.varve.client.ConsumerRecords;
 import io.varve.client.ErrorCode;
+import io.varve.client.ErrorDetails;
 import io.varve.client.OffsetAndMetadata;
 import io.varve.client.Outcome;
 import io.varve.client.Producer;
@@ -19,6 +18,7 @@ import io.varve.client.VarveException;
 import io.varve.client.errors.WakeupException;
 import io.varve.client.internal.Backoff;
 import io.varve.client.internal.ClientContext;
+import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.consume.StreamConsumer;
 import java.time.Duration;
 import java.util.Collection;
@@ -107,8 +107,8 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
             Producer<OK, OV> producer,
             Transformer<K, V, OK, OV> transformer,
             Duration commitInterval,
-Duration transactionTimeout) {
-this.timeoutNanos = transactionTimeout.toNanos();
+            Duration transactionTimeout) {
+        this.timeoutNanos = transactionTimeout.toNanos();
         this.context = context;
         this.group = group;
         this.topics = List.copyOf(topics);

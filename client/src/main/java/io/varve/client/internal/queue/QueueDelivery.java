@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.queue;
-import io.varve.client.internal.messages.ReturnableDelivery;
 
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Delivery;
+import io.varve.client.internal.messages.ReturnableDelivery;
 import io.varve.client.internal.worker.Decision;
 import io.varve.client.internal.worker.Job;
 import io.varve.proto.v1.AckAction;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
-import io.varve.proto.v1.MqttSubscription;
 
 import static java.util.Objects.requireNonNull;
 
 import io.varve.proto.coordinator.v1.LoggedMessage;
 import io.varve.proto.internal.v1.LinkResponse;
 import io.varve.proto.internal.v1.ReadMessages;
+import io.varve.proto.v1.MqttSubscription;
 import io.varve.pubsub.link.Calls;
 import io.varve.pubsub.link.MqttObserver;
 import io.varve.pubsub.route.DataPartition;

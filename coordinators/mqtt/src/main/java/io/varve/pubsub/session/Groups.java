@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
-import java.util.stream.Collectors;
 
 import static java.util.Objects.requireNonNull;
 
@@ -22,6 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Coordinates the shared subscriptions whose filters belong to this shard. A group is a session without a connection, whose members pull its matches. */
 final class Groups {
@@ -55,7 +55,9 @@ final class Groups {
         if (request.getKind() == ShareRequest.Kind.KIND_JOIN || (pull && member == null)) {
             join(request, responder);
         } else if (session != null && group != null && member != null) {
-            Set<Ref> refs = request.getPositionsList().stream().map(Ref::of).collect(Collectors.toCollection(LinkedHashSet::new));
+            Set<Ref> refs = request.getPositionsList().stream()
+                    .map(Ref::of)
+                    .collect(Collectors.toCollection(LinkedHashSet::new));
             if (request.getKind() == ShareRequest.Kind.KIND_DONE) {
                 refs.forEach(member.leased::remove);
             } else if (request.getKind() == ShareRequest.Kind.KIND_RENEW) {

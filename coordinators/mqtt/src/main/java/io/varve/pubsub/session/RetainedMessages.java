@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
-import io.varve.pubsub.route.Route;
 
 import static java.util.Objects.requireNonNull;
 
@@ -19,6 +18,7 @@ import io.varve.pubsub.link.Calls;
 import io.varve.pubsub.link.MqttLimits;
 import io.varve.pubsub.link.MqttObserver;
 import io.varve.pubsub.link.Responder;
+import io.varve.pubsub.route.Route;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -237,7 +237,8 @@ final class RetainedMessages {
                 return;
             }
             Route route = shard.cores.view().routes().first(one.getMessage().getTopic());
-            boolean isOwn = subscription.get(0).getNoLocal() && one.getMessage().getClientId().equals(session.clientId);
+            boolean isOwn = subscription.get(0).getNoLocal()
+                    && one.getMessage().getClientId().equals(session.clientId);
             if (!isOwn && (route == null || route.outward())) { // Nothing updates the value of an inward route's name.
                 shard.deliveries.deliver(to, Ref.of(one.getPosition()), match, true, null);
             }

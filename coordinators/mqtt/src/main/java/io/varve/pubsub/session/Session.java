@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
-import io.varve.pubsub.route.FilterTrie;
-import java.util.Objects;
-import java.util.Collection;
 
 import com.google.protobuf.ByteString;
 import io.varve.proto.MqttFilters;
@@ -11,12 +8,15 @@ import io.varve.proto.coordinator.v1.StoredConnection;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.proto.v1.MqttSubscription;
 import io.varve.pubsub.route.DataPartition;
+import io.varve.pubsub.route.FilterTrie;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
-import io.varve.pubsub.link.MqttLimits;
 
 import io.varve.proto.MqttFilters;
 import io.varve.proto.coordinator.v1.RetainedCursor;
@@ -9,6 +8,7 @@ import io.varve.proto.internal.v1.ShareRequest;
 import io.varve.proto.v1.MqttSubscription;
 import io.varve.pubsub.device.ReasonCodes;
 import io.varve.pubsub.link.Calls;
+import io.varve.pubsub.link.MqttLimits;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -226,7 +226,10 @@ final class Subscriptions {
                         .build());
             }
             if (SessionRecords.subscriptions(session).getSerializedSize() > STORED_BYTES_MAX
-                    || cursors.stream().mapToLong(RetainedCursor::getSerializedSize).sum() > CURSOR_BYTES_MAX) {
+                    || cursors.stream()
+                                    .mapToLong(RetainedCursor::getSerializedSize)
+                                    .sum()
+                            > CURSOR_BYTES_MAX) {
                 refused(session, reasons.size(), "the " + STORED_BYTES_MAX + " bytes that store one session's filters");
                 fail(ReasonCodes.QUOTA_EXCEEDED);
                 return;

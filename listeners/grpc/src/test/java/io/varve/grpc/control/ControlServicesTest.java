@@ -72,7 +72,8 @@ class ControlServicesTest {
     private static final String READING = "(Describe|List|Get|Fetch|Watch|Plan|Test).*|Explain|WhoAmI|Login";
 
     /** Applications call these methods all the time. */
-    private static final String ROUTINE = "CommitOffsets|Heartbeat|Session|Receive|Acknowledge|Work|InitTransactions|EndTransaction";
+    private static final String ROUTINE =
+            "CommitOffsets|Heartbeat|Session|Receive|Acknowledge|Work|InitTransactions|EndTransaction";
 
     private final TestBroker node = new TestBroker().topics("orders");
     private final EventLoopGroup workers = new DefaultEventLoopGroup(1);

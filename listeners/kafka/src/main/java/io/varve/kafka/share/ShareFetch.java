@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.share;
-import java.util.ArrayList;
 
 import io.varve.broker.queue.AcquiredRecords;
 import io.varve.kafka.records.LeaderHints;
@@ -10,6 +9,7 @@ import io.varve.kafka.wire.ShareRequestParser;
 import io.varve.kafka.wire.StoredRecords;
 import io.varve.queue.core.Grant;
 import io.varve.queue.core.QueueCore.Departure;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +41,11 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
         if (epoch == ShareRequestMetadata.INITIAL_EPOCH) {
             withinLimits(call, request, () -> serve(call, key, sessions.open(call, key), request, acks));
         } else {
-            sessions.next(call, key, epoch, session -> withinLimits(call, request, () -> serve(call, key, session, request, acks)));
+            sessions.next(
+                    call,
+                    key,
+                    epoch,
+                    session -> withinLimits(call, request, () -> serve(call, key, session, request, acks)));
         }
     }
 
@@ -70,7 +74,12 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
     }
 
     /** Runs on the session's event loop. */
-    private void serve(Call call, ShareSessions.Key key, ShareSession session, ShareFetchRequestData request, Acknowledgements acks) {
+    private void serve(
+            Call call,
+            ShareSessions.Key key,
+            ShareSession session,
+            ShareFetchRequestData request,
+            Acknowledgements acks) {
         boolean isFinal = request.shareSessionEpoch() == ShareRequestMetadata.FINAL_EPOCH;
         if (!isFinal) {
             update(session, request);

@@ -89,9 +89,7 @@ public final class Codes {
     /** Of a batch that may be in the log: no code that says it is not. */
     public static Errors perhapsStored(ErrorReason reason) {
         Errors error = of(reason);
-        return error == Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND
-                ? error
-                : Errors.REQUEST_TIMED_OUT;
+        return error == Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND ? error : Errors.REQUEST_TIMED_OUT;
     }
 
     /** The code of an item's result. A result without an error has the default instance. */

@@ -241,7 +241,8 @@ class ShareFetchTest {
         TestMember other = new TestMember(listener.connect(), first.id);
         other.epoch = first.epoch;
 
-        assertThat(other.acknowledge(0, 4, ACCEPT, ACCEPT, ACCEPT, RELEASE, RELEASE)).isEqualTo(Errors.NONE);
+        assertThat(other.acknowledge(0, 4, ACCEPT, ACCEPT, ACCEPT, RELEASE, RELEASE))
+                .isEqualTo(Errors.NONE);
         assertThat(other.take(other.fetch())).containsExactly("3..4#2");
 
         assertThat(first.acknowledge(3, 4, ACCEPT)).isEqualTo(Errors.INVALID_SHARE_SESSION_EPOCH);

@@ -138,7 +138,9 @@ final class Conversation {
             case ReasonCodes.UNSPECIFIED_ERROR -> "the filter's route delivers nothing, or a partition has no leader";
             default -> "";
         };
-        int refused = (int) reasons.stream().filter(reason -> reason >= ReasonCodes.UNSPECIFIED_ERROR).count();
+        int refused = (int) reasons.stream()
+                .filter(reason -> reason >= ReasonCodes.UNSPECIFIED_ERROR)
+                .count();
         if (refused > 0) {
             device.subscriptionsRefused(refused, why);
         }
