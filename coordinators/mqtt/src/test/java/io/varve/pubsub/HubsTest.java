@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.pubsub.device.FromDevice;
 import io.varve.pubsub.device.ToDevice;
 import io.varve.pubsub.link.MqttObserver.Drop;
+import io.varve.pubsub.route.Route;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -111,6 +112,20 @@ class HubsTest {
         publish(300, 1);
 
         assertThat(hub.received).hasSize(200);
+    }
+
+    @Test
+    void shouldKeepTheOrderOfASparkplugEdgeNodeAcrossItsNames() {
+        cluster.setRoutes(new Route("spBv1.0/+/+/{key}/#", TestCluster.TOPIC, true, true, List.of()));
+        hub.subscribe("spBv1.0/#", 0);
+        List<String> names = IntStream.range(0, 100)
+                .mapToObj(i -> i % 10 == 0 ? "spBv1.0/plant/NDATA/edge" : "spBv1.0/plant/DDATA/edge/pump-" + i)
+                .toList();
+
+        names.forEach(name -> publisher.publish(message(name, name, 0)));
+        cluster.run(2000);
+
+        assertThat(hub.payloads()).isEqualTo(names);
     }
 
     private List<String> publish(int count, int qos) {
