@@ -49,11 +49,12 @@ public record ListenerConfig(
      *
      * @param mustLogIn whether clients must authenticate
      * @param connectionsPerAddress the listener's own limit, 0 for none; null if it shares the node's limit
+     * @param takesPlainPasswords whether passwords are accepted without TLS from other machines
      */
-    public record Admission(boolean mustLogIn, @Nullable Integer connectionsPerAddress) {}
+    public record Admission(boolean mustLogIn, @Nullable Integer connectionsPerAddress, boolean takesPlainPasswords) {}
 
     public ListenerConfig(String name, HostPort bind, HostPort advertised) {
-        this(name, Protocol.GRPC, bind, advertised, false, false, new Admission(false, null), null);
+        this(name, Protocol.GRPC, bind, advertised, false, false, new Admission(false, null, false), null);
     }
 
     /** The same with other addresses. */
@@ -66,6 +67,6 @@ public record ListenerConfig(
     }
 
     public ListenerPolicy policy() {
-        return new ListenerPolicy(name, tls, mustLogIn());
+        return new ListenerPolicy(name, tls, mustLogIn(), admission.takesPlainPasswords());
     }
 }

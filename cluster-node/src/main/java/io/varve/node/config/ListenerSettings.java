@@ -31,6 +31,7 @@ final class ListenerSettings {
             "listeners[].tls",
             "listeners[].tls.directory",
             "listeners[].auth",
+            "listeners[].passwords.without.tls",
             "listeners[].connections.per.address");
     private static final String KEY = "listeners";
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9-]{0,31}");
@@ -66,7 +67,14 @@ final class ListenerSettings {
         }
         if (listeners.isEmpty()) {
             listeners.add(new ListenerConfig(
-                    "public", Protocol.GRPC, DEFAULT_BIND, DEFAULT_BIND, false, isSecure, admission(null, null), null));
+                    "public",
+                    Protocol.GRPC,
+                    DEFAULT_BIND,
+                    DEFAULT_BIND,
+                    false,
+                    isSecure,
+                    admission(null, null, null),
+                    null));
         }
         if (listeners.stream().noneMatch(l -> l.protocol() == Protocol.GRPC)) {
             values.problem(KEY
@@ -75,7 +83,8 @@ final class ListenerSettings {
         for (ListenerConfig l : listeners) {
             String spoken = (l.protocol() == Protocol.GRPC ? "" : l.protocol().word() + ", ")
                     + (l.tls() ? "TLS, " : "")
-                    + (l.mustLogIn() ? "with login, " : "");
+                    + (l.mustLogIn() ? "with login, " : "")
+                    + (l.admission().takesPlainPasswords() ? "passwords without TLS, " : "");
             Integer limit = l.admission().connectionsPerAddress();
             String details = (l.protocol().isAdvertised() ? ", advertised " + l.advertised() : "")
                     + (limit == null ? "" : ", connections.per.address " + limit);
@@ -94,12 +103,13 @@ final class ListenerSettings {
         RawSetting auth = values.takeRaw(prefix + ".auth");
         RawSetting directory = values.takeRaw(prefix + ".tls.directory");
         RawSetting limit = values.takeRaw(prefix + ".connections.per.address");
+        RawSetting plain = values.takeRaw(prefix + ".passwords.without.tls");
         RawSetting text = values.takeRaw(prefix);
         if (text != null) {
             addText(text);
             return true;
         }
-        if (Stream.of(name, bind, advertised, protocol, optional, tls, auth, directory, limit)
+        if (Stream.of(name, bind, advertised, protocol, optional, tls, auth, directory, limit, plain)
                 .allMatch(Objects::isNull)) {
             return false;
         }
@@ -115,7 +125,7 @@ final class ListenerSettings {
                         protocol(protocol),
                         isOn(optional),
                         hasTls(tls),
-                        admission(auth, limit),
+                        admission(auth, limit, plain),
                         directory),
                 bind,
                 advertised);
@@ -128,6 +138,7 @@ final class ListenerSettings {
         RawSetting auth = null;
         RawSetting directory = null;
         RawSetting limit = null;
+        RawSetting plain = null;
         for (String option : question < 0
                 ? new String[0]
                 : whole.text().substring(question + 1).split("&", -1)) {
@@ -137,12 +148,14 @@ final class ListenerSettings {
                 directory = new RawSetting(whole.name(), option.substring("tls.directory=".length()), whole.origin());
             } else if (option.startsWith("auth=")) {
                 auth = new RawSetting(whole.name(), option.substring("auth=".length()), whole.origin());
+            } else if (option.startsWith("passwords.without.tls=")) {
+                plain = new RawSetting(whole.name(), option.substring(option.indexOf('=') + 1), whole.origin());
             } else if (option.startsWith("connections.per.address=")) {
                 limit = new RawSetting(whole.name(), option.substring(option.indexOf('=') + 1), whole.origin());
             } else {
                 values.problem(
                         whole,
-                        "accepts only the options tls, auth, tls.directory and connections.per.address,"
+                        "accepts only the options tls, auth, tls.directory, passwords.without.tls and connections.per.address,"
                                 + " as in ?tls=on&auth=required, but has ?" + option);
             }
         }
@@ -164,7 +177,7 @@ final class ListenerSettings {
                 at < 0 ? null : new RawSetting(setting.name(), setting.text().substring(at + 1), setting.origin());
         add(
                 setting,
-                new Named(name, protocol(protocol), false, hasTls(tls), admission(auth, limit), directory),
+                new Named(name, protocol(protocol), false, hasTls(tls), admission(auth, limit, plain), directory),
                 new RawSetting(setting.name(), bind, setting.origin()),
                 advertised);
     }
@@ -181,9 +194,11 @@ final class ListenerSettings {
         return setting == null ? isSecure : isOn(setting);
     }
 
-    private Admission admission(@Nullable RawSetting auth, @Nullable RawSetting limit) {
+    private Admission admission(@Nullable RawSetting auth, @Nullable RawSetting limit, @Nullable RawSetting plain) {
         return new Admission(
-                mustLogIn(auth), limit == null ? null : values.parse(SettingKeys.CONNECTIONS_PER_ADDRESS, limit));
+                mustLogIn(auth),
+                limit == null ? null : values.parse(SettingKeys.CONNECTIONS_PER_ADDRESS, limit),
+                isOn(plain));
     }
 
     private boolean mustLogIn(@Nullable RawSetting setting) {
@@ -228,6 +243,10 @@ final class ListenerSettings {
         }
         if (named.directory() != null && !named.tls()) {
             values.problem(named.directory(), "requires TLS, but listener " + name + " does not use it; add tls: on");
+        }
+        if (named.admission().takesPlainPasswords() && named.protocol() == Protocol.GRPC) {
+            values.problem(
+                    setting, "has passwords.without.tls, which only MQTT and Kafka listeners support; use tls: on");
         }
         HostPort bound = address(bind, DEFAULT_BIND);
         HostPort told = advertised == null ? bound : address(advertised, bound);

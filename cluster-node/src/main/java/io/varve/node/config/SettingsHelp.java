@@ -26,7 +26,7 @@ public final class SettingsHelp {
             "listeners",
             "[{name: public, bind: \"127.0.0.1:7171\"}]",
             "",
-            "a list of {name, protocol, bind, advertised, tls, tls.directory, auth, connections.per.address, optional}",
+            "a list of {name, protocol, bind, advertised, tls, tls.directory, auth, passwords.without.tls, connections.per.address, optional}",
             "The addresses on which the node accepts clients. At least one listener must use gRPC, which"
                     + " the varve command needs. Set it to accept clients from other machines, or Kafka or MQTT clients.",
             "");
@@ -200,6 +200,14 @@ public final class SettingsHelp {
                             "none, required",
                             "Whether clients must authenticate.",
                             "none, or required with security: on"),
+                    new Entry(
+                            "listeners[].passwords.without.tls",
+                            "off",
+                            "",
+                            "on, off",
+                            "Whether an MQTT or Kafka listener without TLS checks passwords from other machines, which anyone"
+                                    + " on the path can read. Set it for devices without TLS, or behind a load balancer that ends TLS.",
+                            ""),
                     new Entry(
                             "listeners[].connections.per.address",
                             "",

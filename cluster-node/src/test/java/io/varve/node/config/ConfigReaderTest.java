@@ -116,7 +116,7 @@ class ConfigReaderTest {
                         kafka,
                         true,
                         false,
-                        new ListenerConfig.Admission(false, null),
+                        new ListenerConfig.Admission(false, null, false),
                         null));
         assertThat(problems(MINIMAL + "listeners: [{protocol: amqp, bind: \"127.0.0.1:1\"}]\n"))
                 .singleElement()

@@ -5,6 +5,7 @@ import static io.varve.node.config.ConfigReaderTest.MINIMAL;
 import static io.varve.node.config.ConfigReaderTest.problems;
 import static io.varve.node.config.ConfigReaderTest.read;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.broker.mqtt.MqttSettings;
 import io.varve.broker.mqtt.device.DeviceLimits;
@@ -37,6 +38,24 @@ class MqttKeysTest {
         assertThat(network.unprotected(false)).containsExactly("listener mqtt at 0.0.0.0:1883");
         assertThat(withEnvironment(Map.of("VARVE_NODE_LISTENERS", text)).network())
                 .isEqualTo(network);
+    }
+
+    @Test
+    void shouldAllowPasswordsWithoutTlsOnlyWhereAListenerAsksForThem() throws ConfigException {
+        String text = "127.0.0.1:7171,mqtt:mqtt=0.0.0.0:1883?auth=required&passwords.without.tls=on";
+        String yaml = LISTENERS.replace("connections.per.address: 50_000", "passwords.without.tls: on");
+
+        assertThat(withEnvironment(Map.of("VARVE_NODE_LISTENERS", text))
+                        .network()
+                        .listeners())
+                .extracting(listener -> listener.policy().takesPlainPasswords())
+                .containsExactly(false, true);
+        assertThat(read(yaml).network().listeners())
+                .extracting(listener -> listener.policy().takesPlainPasswords())
+                .containsExactly(false, true, false);
+        assertThatThrownBy(() ->
+                        withEnvironment(Map.of("VARVE_NODE_LISTENERS", "127.0.0.1:7171?passwords.without.tls=on")))
+                .isInstanceOf(ConfigException.class);
     }
 
     @Test

@@ -78,7 +78,7 @@ class NodeSettingsReferenceTest {
             ```
 
             In `VARVE_NODE_LISTENERS`, write each listener as `NAME[:PROTOCOL]=BIND[@ADVERTISED][?OPTIONS]`, with commas between
-            listeners. The options are `tls`, `auth`, `tls.directory` and `connections.per.address`, as in `?tls=on&auth=required`.
+            listeners. The options are `tls`, `auth`, `tls.directory`, `passwords.without.tls` and `connections.per.address`, as in `?tls=on&auth=required`.
 
             """;
 

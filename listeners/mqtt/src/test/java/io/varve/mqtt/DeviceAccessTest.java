@@ -73,6 +73,17 @@ class DeviceAccessTest {
     }
 
     @Test
+    void shouldCheckAnUnencryptedPasswordIfTheListenerAllowsThat() throws Exception {
+        node.address = InetAddress.getByName("192.0.2.1");
+        node.policy = new ListenerPolicy("mqtt", false, true, true);
+
+        node.connect(ANN);
+
+        assertThat(node.session().connect.getPrincipal()).isEqualTo("User:ann");
+        node.open().send(ANN.replace("secret", "wrong")).expectRefusal(0x86);
+    }
+
+    @Test
     void shouldDisconnectAUserWhosePasswordHasChanged() {
         TestClient client = node.connect(ANN);
         node.data.image.plus(new MetadataRecord.UserRecord(new UserImage(

@@ -181,10 +181,10 @@ public final class Devices {
                 && password != null
                 && (login.policy().requiresLogin()
                         || image.get().security().user(user).isPresent())) {
-            if (!login.policy().tls() && !login.address().isLoopbackAddress()) {
+            if (!login.policy().takesPasswordFrom(login.address())) {
                 throw new DeviceRefusal(
                         ReasonCodes.NOT_AUTHORIZED,
-                        "the password was sent unencrypted and was not checked: use a listener with TLS");
+                        "the password was sent unencrypted and was not checked: use a listener with TLS, or with passwords.without.tls");
             }
             return authentication.byPassword(user, password.toStringUtf8(), origin);
         }

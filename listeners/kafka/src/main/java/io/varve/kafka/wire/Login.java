@@ -30,7 +30,7 @@ final class Login {
                     Stream.of(PLAIN), Arrays.stream(ScramMechanism.values()).map(ScramMechanism::word))
             .toList();
     private static final String IN_THE_CLEAR =
-            "the password was sent unencrypted and was not checked: use SCRAM, or a listener with TLS";
+            "the password was sent unencrypted and was not checked: use SCRAM, or a listener with TLS or with passwords.without.tls";
 
     private final Authentication authentication;
     private final FrameConnection connection;
@@ -49,7 +49,7 @@ final class Login {
         this.authentication = authentication;
         this.connection = connection;
         this.from = new Origin(policy.name(), connection.remoteAddress());
-        this.isPrivate = policy.tls() || connection.remoteAddress().isLoopbackAddress();
+        this.isPrivate = policy.takesPasswordFrom(connection.remoteAddress());
         this.missing = policy.requiresLogin() ? "this listener requires authentication" : "";
         this.permissions = authentication.anonymous(from);
     }
