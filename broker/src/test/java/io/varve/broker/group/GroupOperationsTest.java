@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.group;
-import io.varve.proto.v1.CreateTopicsRequest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -17,6 +16,7 @@ import io.varve.proto.internal.v1.ForwardListOffsetsRequest;
 import io.varve.proto.internal.v1.ForwardListOffsetsResponse;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommittedOffset;
+import io.varve.proto.v1.CreateTopicsRequest;
 import io.varve.proto.v1.DescribeGroupsRequest;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.FetchOffsetsRequest;
@@ -96,7 +96,11 @@ class GroupOperationsTest {
     void shouldDescribeThePartitionsOfItsTopicsThatHaveNoCommit() {
         var request = CreateTopicsRequest.newBuilder();
         request.addTopicsBuilder().setName("wide").setPartitions(3);
-        node.broker.admin().topics().createTopics(Caller.cluster(), request.build()).join();
+        node.broker
+                .admin()
+                .topics()
+                .createTopics(Caller.cluster(), request.build())
+                .join();
         var commit = commit(here).toBuilder().clearOffsets();
         commit.addOffsetsBuilder().setTopic("wide").setPartition(1).setOffset(5);
         groups.commitOffsets(app, commit.build()).join();
