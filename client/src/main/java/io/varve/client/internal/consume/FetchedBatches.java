@@ -80,9 +80,17 @@ final class FetchedBatches {
             reader = BatchReader.of(
                     bytes.duplicate().position(openAt).limit(openAt + size), Connections.MAX_BATCH_BYTES);
             if (!reader.hasNext()) { // That has checked the batch.
-                TransactionMarker marker = TransactionMarker.decode(bytes, openAt);
-                hadAbortMarker |= marker != null && !marker.commit();
+                hadAbortMarker |= isAbortMarker(openAt);
             }
+        }
+    }
+
+    private boolean isAbortMarker(int at) {
+        try {
+            TransactionMarker marker = TransactionMarker.decode(bytes, at);
+            return marker != null && !marker.commit();
+        } catch (InvalidBatchException otherControlBatch) {
+            return false; // A consumer skips control batches of any kind.
         }
     }
 
