@@ -141,7 +141,8 @@ final class Monitor {
                 .flatMap(process -> process.info().totalCpuDuration())
                 .orElse(Duration.ZERO);
         Duration before = cpuByPid.put(pid, total);
-        double cores = before == null ? 0 : total.minus(before).toMillis() / 1e3 / seconds;
+        // A process that has just ended reports no time at all.
+        double cores = before == null ? 0 : Math.max(0, total.minus(before).toMillis()) / 1e3 / seconds;
         charts.add("processor cores", series, second, cores);
         return cores;
     }
