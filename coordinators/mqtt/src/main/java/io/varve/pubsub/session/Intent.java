@@ -4,6 +4,7 @@ package io.varve.pubsub.session;
 import static java.util.Objects.requireNonNull;
 
 import io.varve.proto.coordinator.v1.StoredIntent;
+import io.varve.pubsub.route.DataPartition;
 import org.jspecify.annotations.Nullable;
 
 /** The intention to append a QoS 2 message or a will exactly once (M8). */
@@ -13,6 +14,10 @@ final class Intent {
     /** The partition and a lower bound of the record's offset; null until the lane knows one. */
     @Nullable
     Ref from;
+
+    /** The partition of the first attempt, which a repeated PUBLISH must use even if the topic has grown since; null before it. */
+    @Nullable
+    DataPartition partition;
 
     boolean committed;
     boolean appended;
@@ -27,6 +32,7 @@ final class Intent {
     static Intent of(StoredIntent stored) {
         Intent intent = new Intent(stored.getId());
         intent.from = Ref.of(stored.getFrom());
+        intent.partition = intent.from.partition();
         intent.committed = true;
         intent.appended = stored.getAppended();
         intent.uncertain = true;

@@ -47,8 +47,8 @@ final class Publishes {
             return null;
         }
         String key = route.keyOf(name);
-        DataPartition partition = intent != null && intent.from != null
-                ? intent.from.partition()
+        DataPartition partition = intent != null && intent.partition != null
+                ? intent.partition
                 : new DataPartition(route.topicId(), Murmur2.partitionOf(key.getBytes(UTF_8), partitions));
         return new Target(lanes.computeIfAbsent(partition, unused -> new Lane(shard, partition)), key);
     }
@@ -128,6 +128,7 @@ final class Publishes {
 
     /** M8: commits the intent with a lower bound of its offset, before the lane appends the message. */
     void prepare(Intent intent, Lane lane, Consumer<Runnable> commit) {
+        intent.partition = lane.partition;
         lane.withOffset(offset -> {
             if (intent.from == null) {
                 intent.from = new Ref(lane.partition, offset);
