@@ -56,7 +56,7 @@ final class Addresses {
     /** The sentence for an address that could not be bound. */
     static StartFailure failure(String setting, HostPort address, IOException cause) {
         String message = String.valueOf(cause.getMessage());
-        if (cause instanceof BindException && message.contains(inUse())) {
+        if (message.contains(inUse())) {
             return new StartFailure(
                     Reason.ADDRESS_IN_USE,
                     "%s: the address %s is in use by another process".formatted(setting, address),

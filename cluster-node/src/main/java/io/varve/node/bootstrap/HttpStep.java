@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import com.sun.net.httpserver.HttpHandler;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.NetworkConfig;
 import io.varve.node.health.NodeHealth;
@@ -9,6 +8,7 @@ import io.varve.node.http.HttpEndpoint;
 import io.varve.node.http.HttpSecurity;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.transport.ServerCertificate;
+import io.varve.transport.http.HttpHandler;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -44,7 +44,7 @@ final class HttpStep implements NodeStep {
         ServerCertificate shown = certificate.forHttp();
         HttpSecurity security;
         try {
-            security = shown == null ? null : new HttpSecurity(shown.forJava(), tokenFile);
+            security = shown == null ? null : new HttpSecurity(shown, tokenFile);
         } catch (IllegalArgumentException e) {
             throw new StartFailure(
                     StartFailure.Reason.INVALID_CONFIG,

@@ -3,8 +3,6 @@ package io.varve.node.console;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpsExchange;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Grpc;
@@ -29,6 +27,7 @@ import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.LoginResponse;
 import io.varve.proto.v1.ReadRequest;
+import io.varve.transport.http.HttpCall;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -42,7 +41,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
-import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,7 +122,7 @@ public final class ConsoleCalls implements AutoCloseable {
     }
 
     /** Waits for the answer; throws the status that the call has ended with. */
-    Message call(String name, String json, HttpExchange from) {
+    Message call(String name, String json, HttpCall from) {
         if (name.equals("Login")) {
             return login(from);
         }
@@ -138,11 +136,11 @@ public final class ConsoleCalls implements AutoCloseable {
     }
 
     /** A token for a password, so that the page need not keep that. */
-    private LoginResponse login(HttpExchange from) {
-        InetAddress address = from.getRemoteAddress().getAddress();
+    private LoginResponse login(HttpCall from) {
+        InetAddress address = from.remote().getAddress();
         var way = new Authentication.HttpConnection(
-                new Origin(listener, address), address.isLoopbackAddress(), tls(from), true);
-        String shown = from.getRequestHeaders().getFirst("Authorization");
+                new Origin(listener, address), address.isLoopbackAddress(), from.tls(), true);
+        String shown = from.header("Authorization");
         // A token that bought the next one would never end.
         if (shown == null || !shown.toLowerCase(Locale.ROOT).startsWith("basic ")) {
             throw invalid("a login requires a user name and password in an Authorization: Basic header");
@@ -152,10 +150,10 @@ public final class ConsoleCalls implements AutoCloseable {
                 .build();
     }
 
-    private <Q, A> Message run(ServerMethodDefinition<Q, A> method, String json, HttpExchange from) {
+    private <Q, A> Message run(ServerMethodDefinition<Q, A> method, String json, HttpCall from) {
         Q request = parse(method.getMethodDescriptor(), json);
         Metadata headers = new Metadata();
-        String authorization = from.getRequestHeaders().getFirst("Authorization");
+        String authorization = from.header("Authorization");
         if (authorization != null) {
             headers.put(CallInterceptor.AUTHORIZATION, authorization);
         }
@@ -226,10 +224,6 @@ public final class ConsoleCalls implements AutoCloseable {
         return ErrorReasons.toStatus(ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_REQUEST, why));
     }
 
-    private static @Nullable SSLSession tls(HttpExchange from) {
-        return from instanceof HttpsExchange secure ? secure.getSSLSession() : null;
-    }
-
     @Override
     public void close() {
         deadlines.shutdownNow();
@@ -242,12 +236,12 @@ public final class ConsoleCalls implements AutoCloseable {
         private final CompletableFuture<A> answer = new CompletableFuture<>();
         private volatile @Nullable A sent; // volatile: handlers answer on any thread
 
-        SingleCall(MethodDescriptor<Q, A> method, HttpExchange from) {
+        SingleCall(MethodDescriptor<Q, A> method, HttpCall from) {
             this.method = method;
             this.attributes = Attributes.newBuilder()
-                    .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, from.getRemoteAddress())
-                    .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, from.getLocalAddress())
-                    .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls(from))
+                    .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, from.remote())
+                    .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, from.local())
+                    .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, from.tls())
                     .build();
         }
 

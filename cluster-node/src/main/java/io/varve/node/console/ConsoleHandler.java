@@ -5,20 +5,23 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.varve.grpc.call.Replies;
 import io.varve.loop.BoundedPool;
-import io.varve.node.http.HttpEndpoint;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
+import io.varve.transport.http.HttpCall;
+import io.varve.transport.http.HttpHandler;
+import io.varve.transport.http.HttpReply;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
+import org.jspecify.annotations.Nullable;
 
 /** Answers the console's requests, on threads of its own: health never waits for a browser. <i>Thread-safe.</i> */
 public final class ConsoleHandler implements HttpHandler, AutoCloseable {
@@ -49,75 +52,81 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
         this.threads = BoundedPool.of("console", THREADS, QUEUED_REQUESTS);
     }
 
+    /** A request that will be refused for its origin may not take any memory. */
     @Override
-    public void handle(HttpExchange exchange) throws IOException {
+    public int maxBodyBytes(HttpCall request) {
+        if (!request.path().startsWith(CALLS) || !siteRefusal(request).isEmpty()) {
+            return 0;
+        }
+        return ConsoleActions.METHODS.contains(request.path().substring(CALLS.length())) ? ACTION_BYTES : REQUEST_BYTES;
+    }
+
+    @Override
+    public CompletableFuture<HttpReply> handle(HttpCall request, byte @Nullable [] body) {
         try {
-            threads.execute(() -> {
-                try (exchange) {
-                    answer(exchange);
-                } catch (IOException e) {
-                    // The browser has gone.
-                }
-            });
+            return CompletableFuture.supplyAsync(
+                    () -> {
+                        try {
+                            return answer(request, body);
+                        } catch (IOException e) {
+                            throw new UncheckedIOException(e);
+                        }
+                    },
+                    threads);
         } catch (RejectedExecutionException e) {
-            try (exchange) {
-                send(
-                        exchange,
-                        503,
-                        TEXT,
-                        "this node's console is overloaded or shutting down; try again, or use the console of another node");
-            }
+            return CompletableFuture.completedFuture(
+                    reply(
+                            503,
+                            TEXT,
+                            "this node's console is overloaded or shutting down; try again, or use the console of another node"));
         }
     }
 
-    private void answer(HttpExchange exchange) throws IOException {
-        var headers = exchange.getRequestHeaders();
-        String refusal = site.refusal(
-                exchange.getRemoteAddress().getAddress(), headers.getFirst("Host"), headers.getFirst("Origin"));
-        String path = exchange.getRequestURI().getPath();
+    private String siteRefusal(HttpCall request) {
+        return site.refusal(request.remote().getAddress(), request.header("Host"), request.header("Origin"));
+    }
+
+    private HttpReply answer(HttpCall request, byte @Nullable [] body) throws IOException {
+        String refusal = siteRefusal(request);
+        if (!refusal.isEmpty()) {
+            return reply(403, TEXT, refusal);
+        }
+        String path = request.path();
         List<String> methods = path.startsWith(CALLS) ? List.of("POST") : List.of("GET", "HEAD");
-        if (!refusal.isEmpty()) {
-            send(exchange, 403, TEXT, refusal);
-        } else if (!methods.contains(exchange.getRequestMethod())) {
-            exchange.getResponseHeaders().set("Allow", String.join(", ", methods));
-            send(exchange, 405, TEXT, String.join(" or ", methods) + " only");
-        } else if (path.startsWith(CALLS)) {
-            call(exchange, path.substring(CALLS.length()));
-        } else if (path.equals("/console/settings.js")) {
-            send(exchange, 200, "text/javascript", "export const HAS_ACTIONS = " + actions.isEnabled() + ";");
-        } else {
-            Optional<ConsoleFiles.Content> file = ConsoleFiles.find(path);
-            ConsoleFiles.Content content = file.orElse(new ConsoleFiles.Content(TEXT, "not found"));
-            send(exchange, file.isPresent() ? 200 : 404, content.type(), content.text());
+        if (!methods.contains(request.method())) {
+            return reply(405, TEXT, String.join(" or ", methods) + " only").with("Allow", String.join(", ", methods));
         }
+        if (path.startsWith(CALLS)) {
+            return call(request, path.substring(CALLS.length()), body);
+        }
+        if (path.equals("/console/settings.js")) {
+            return reply(200, "text/javascript", "export const HAS_ACTIONS = " + actions.isEnabled() + ";");
+        }
+        Optional<ConsoleFiles.Content> file = ConsoleFiles.find(path);
+        ConsoleFiles.Content content = file.orElse(new ConsoleFiles.Content(TEXT, "not found"));
+        return reply(file.isPresent() ? 200 : 404, content.type(), content.text());
     }
 
-    private void call(HttpExchange exchange, String method) throws IOException {
-        boolean isAction = ConsoleActions.METHODS.contains(method);
-        String refusal = isAction ? actions.refusal(exchange.getRequestHeaders().getFirst("Content-Type")) : "";
+    private HttpReply call(HttpCall request, String method, byte @Nullable [] body) throws IOException {
+        String refusal = ConsoleActions.METHODS.contains(method) ? actions.refusal(request.header("Content-Type")) : "";
         if (!refusal.isEmpty()) {
-            send(exchange, 403, TEXT, refusal);
-            return;
+            return reply(403, TEXT, refusal);
         }
-        int limit = isAction ? ACTION_BYTES : REQUEST_BYTES;
-        byte[] body = exchange.getRequestBody().readNBytes(limit + 1);
-        if (body.length > limit) {
-            send(
-                    exchange,
+        if (body == null) {
+            return reply(
                     413,
                     TEXT,
-                    "the request is larger than the limit of " + limit + " bytes; send a smaller one");
-            return;
+                    "the request is larger than the limit of " + maxBodyBytes(request) + " bytes; send a smaller one");
         }
         try {
-            send(exchange, 200, JSON, json(calls.call(method, new String(body, UTF_8), exchange)));
+            return reply(200, JSON, json(calls.call(method, new String(body, UTF_8), request)));
         } catch (RuntimeException e) {
             StatusRuntimeException failure = Replies.status(e);
             Error error = ErrorReasons.fromThrowable(failure)
                     .orElseGet(() -> Error.newBuilder()
                             .setMessage(String.valueOf(failure.getMessage()))
                             .build());
-            send(exchange, httpStatus(failure.getStatus().getCode()), JSON, json(error));
+            return reply(httpStatus(failure.getStatus().getCode()), JSON, json(error));
         }
     }
 
@@ -141,12 +150,11 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
                 .print(message);
     }
 
-    private static void send(HttpExchange exchange, int status, String type, String body) throws IOException {
-        var headers = exchange.getResponseHeaders();
-        headers.set("Content-Security-Policy", POLICY);
-        headers.set("X-Content-Type-Options", "nosniff");
-        headers.set("Cache-Control", "no-store");
-        HttpEndpoint.send(exchange, status, type + "; charset=utf-8", body + "\n");
+    private static HttpReply reply(int status, String type, String body) {
+        return HttpReply.of(status, type + "; charset=utf-8", body + "\n")
+                .with("Content-Security-Policy", POLICY)
+                .with("X-Content-Type-Options", "nosniff")
+                .with("Cache-Control", "no-store");
     }
 
     @Override

@@ -4,9 +4,9 @@ package io.varve.node.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.varve.proto.SecretFile;
+import io.varve.transport.ServerCertificate;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tokenFile read for each request, so that it can be replaced; null if nobody gets metrics
  */
-public record HttpSecurity(SSLContext tls, @Nullable Path tokenFile) {
+public record HttpSecurity(
+        ServerCertificate certificate, @Nullable Path tokenFile) {
 
     private static final String BEARER = "Bearer ";
 

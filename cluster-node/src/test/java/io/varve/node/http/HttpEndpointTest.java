@@ -13,23 +13,25 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class HttpEndpointTest {
 
     private final NodeHealth health = new NodeHealth();
     private final HttpClient client = HttpClient.newHttpClient();
+    private volatile CompletableFuture<String> scrape = CompletableFuture.completedFuture("varve_up 1\n");
     private HttpEndpoint endpoint;
 
     @BeforeEach
     void start() throws IOException {
         endpoint = HttpEndpoint.start(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null, health, () -> "varve_up 1\n");
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null, health, () -> scrape.join());
     }
 
     @AfterEach
@@ -95,25 +97,28 @@ class HttpEndpointTest {
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + endpoint.port() + path));
+        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + endpoint.port() + path))
+                .timeout(Duration.ofSeconds(30));
     }
 
     @Test
-    @Tag("slow")
-    void shouldGiveUpOnSomebodyWhoDoesNotTakeTheAnswer() throws Exception {
-        CompletableFuture<IOException> ended = new CompletableFuture<>();
-        endpoint.serve(exchange -> {
-            try (exchange) {
-                HttpEndpoint.send(exchange, 200, "text/plain", "x".repeat(32 << 20));
-            } catch (IOException e) {
-                ended.complete(e);
+    void shouldAnswerProbesWhileClientsAndScrapesAreStalled() throws Exception {
+        scrape = new CompletableFuture<>();
+        List<Socket> stalled = new ArrayList<>();
+        try {
+            for (int i = 0; i < 300; i++) {
+                stalled.add(new Socket(InetAddress.getLoopbackAddress(), endpoint.port()));
+                String request = i % 50 == 0 ? "GET /metrics HTTP/1.1\r\n\r\n" : "GET /health/li";
+                stalled.get(i).getOutputStream().write(request.getBytes(UTF_8));
             }
-        });
-        try (Socket stalled = new Socket(InetAddress.getLoopbackAddress(), endpoint.port())) {
-            stalled.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(UTF_8));
 
-            assertThat(ended.get(2, TimeUnit.MINUTES)).hasMessageContaining("could not send the HTTP response");
             assertThat(get("/health/live").statusCode()).isEqualTo(200);
+            assertThat(get("/health/ready").statusCode()).isEqualTo(200);
+        } finally {
+            scrape.complete("");
+            for (Socket socket : stalled) {
+                socket.close();
+            }
         }
     }
 }

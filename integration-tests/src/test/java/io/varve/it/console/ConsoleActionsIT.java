@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.sun.net.httpserver.HttpServer;
 import io.varve.cli.records.Position;
 import io.varve.client.NewQueue;
 import io.varve.client.NewTopic;
@@ -16,8 +15,9 @@ import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
-import io.varve.node.http.HttpEndpoint;
 import io.varve.testkit.VarveServer;
+import io.varve.transport.http.HttpReply;
+import io.varve.transport.http.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -241,27 +242,22 @@ class ConsoleActionsIT {
                 const [url, type, mode] = arguments;
                 return fetch(url, {method: 'POST', mode, headers: {'Content-Type': type}, body: '{"names":["kept"]}'})
                   .then(response => response.status, () => 'blocked')""";
-        HttpServer other = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        other.createContext("/", exchange -> {
-            try (exchange) {
-                HttpEndpoint.send(exchange, 200, "text/html", """
+        HttpReply page = HttpReply.of(200, "text/html", """
                 <iframe src="%s#topic?topic=kept"></iframe>
                 <form method=post enctype=text/plain action="%s"><input name='{"names":["kept","' value='"]}'><button>Go</button></form>
                 """.formatted(console, delete));
-            }
-        });
-        other.start();
-        try {
+        try (HttpServer other = HttpServer.start(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                null,
+                (call, body) -> CompletableFuture.completedFuture(page))) {
             for (String host : List.of("127.0.0.1", Browser.REBOUND_HOST)) {
-                browser.open("http://" + host + ":" + other.getAddress().getPort());
+                browser.open("http://" + host + ":" + other.port());
                 assertThat(browser.frameText()).doesNotContain("Varve");
                 assertThat(browser.script(post, delete, "application/json", "cors"))
                         .isEqualTo("blocked");
                 browser.script(post, delete, "text/plain", "no-cors");
                 browser.click("Go").sees("the Origin header of this request names another site");
             }
-        } finally {
-            other.stop(0);
         }
         // After DNS rebinding, a page has the console's origin but not its Content-Security-Policy, like this one.
         browser.open("http://" + Browser.REBOUND_HOST + ":" + nodes.http(1).getPort() + "/health/live");

@@ -86,7 +86,7 @@ public final class ClientCertificates {
     }
 
     /** Lets any certificate through the handshake: each call asks whether it is believed. */
-    static AdvancedTlsX509TrustManager judgedLater() {
+    private static AdvancedTlsX509TrustManager judgedLater() {
         try {
             return AdvancedTlsX509TrustManager.newBuilder()
                     .setVerification(AdvancedTlsX509TrustManager.Verification.INSECURELY_SKIP_ALL_VERIFICATION)

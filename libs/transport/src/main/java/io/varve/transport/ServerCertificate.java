@@ -5,13 +5,9 @@ import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Set;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,16 +94,5 @@ public final class ServerCertificate {
     /** For any other listener. */
     SslContext forFrames() {
         return TlsEngine.build(ClientCertificates.askedFor(SslContextBuilder.forServer(keys)));
-    }
-
-    /** For Java's own servers. */
-    public SSLContext forJava() {
-        try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(new KeyManager[] {keys}, new TrustManager[] {ClientCertificates.judgedLater()}, null);
-            return context;
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JVM does not support TLS", e);
-        }
     }
 }

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.transport.http;
+
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Answers requests. Both methods run on the server's only event loop, so they must not block. */
+public interface HttpHandler {
+    /** Returns the size of the largest body that the server should collect for this request. */
+    default int maxBodyBytes(HttpCall call) {
+        return 0;
+    }
+
+    /**
+     * Returns the response, which may complete on any thread. A failure is logged and answered with status 500.
+     *
+     * @param body null if it is larger than {@link #maxBodyBytes}
+     */
+    CompletableFuture<HttpReply> handle(HttpCall call, byte @Nullable [] body);
+}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.transport.http;
+
+import java.time.Duration;
+
+/**
+ * The bounds of an {@link HttpServer}.
+ *
+ * @param connections the number of open connections
+ * @param bufferedBytes the memory for bodies in transfer, and separately for the request bodies that handlers are working on
+ * @param transferTimeout how long a client may take to send a request, and to read a response
+ * @param idleTimeout how long a connection may wait for the next request, and for the handler
+ */
+record HttpLimits(int connections, int bufferedBytes, Duration transferTimeout, Duration idleTimeout) {
+    static final HttpLimits DEFAULT = new HttpLimits(256, 16 << 20, Duration.ofSeconds(10), Duration.ofSeconds(30));
+}
