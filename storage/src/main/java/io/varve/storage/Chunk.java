@@ -75,9 +75,9 @@ public final class Chunk {
         }
         ByteBuffer bytes = owned.nioBuffer().slice();
         if (BatchHeader.sizeInBytes(bytes, 0) != size) {
-            long said = BatchHeader.sizeInBytes(bytes, 0);
+            long message = BatchHeader.sizeInBytes(bytes, 0);
             owned.release();
-            throw new IllegalArgumentException("a chunk of " + size + " bytes contains a batch of " + said + " bytes");
+            throw new IllegalArgumentException("a chunk of " + size + " bytes contains a batch of " + message + " bytes");
         }
         return new Chunk(owned, bytes);
     }

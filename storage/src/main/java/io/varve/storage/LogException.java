@@ -53,8 +53,8 @@ public final class LogException extends IOException {
         if (cause instanceof LogException known) {
             return known;
         }
-        String said = String.valueOf(cause.getMessage());
+        String message = String.valueOf(cause.getMessage());
         Kind kind = FullDisk.isCauseOf(cause) ? Kind.DISK_FULL : Kind.IO;
-        return new LogException(kind, doing + " failed: " + said, cause);
+        return new LogException(kind, doing + " failed: " + message, cause);
     }
 }

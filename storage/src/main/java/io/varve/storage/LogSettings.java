@@ -49,8 +49,8 @@ public record LogSettings(
         check(retentionMillis >= UNLIMITED, "retentionMillis", retentionMillis);
     }
 
-    private static void check(boolean holds, String name, Object value) {
-        if (!holds) {
+    private static void check(boolean condition, String name, Object value) {
+        if (!condition) {
             throw new IllegalArgumentException(name + " " + value + " is out of range");
         }
     }

@@ -20,7 +20,7 @@ public final class LogTail {
     /** The end of the newest chunk. Every turn asks for this offset, and the field spares it the cache misses of the chunks. */
     private long endOffset;
     /** Places in the cache's order of additions whose chunk was removed otherwise; they are used up before a chunk goes. */
-    private int spentAdditions;
+    private int staleEvictions;
 
     LogTail(TailCache cache) {
         this.cache = cache;
@@ -79,7 +79,7 @@ public final class LogTail {
         while (count > 0 && endOffset > offset) {
             count--;
             endOffset = at(count).baseOffset();
-            spentAdditions++;
+            staleEvictions++;
             drop(index(count));
         }
     }
@@ -89,8 +89,8 @@ public final class LogTail {
     }
 
     void evictOldest() {
-        if (spentAdditions > 0) {
-            spentAdditions--;
+        if (staleEvictions > 0) {
+            staleEvictions--;
             return;
         }
         int oldest = head;

@@ -24,7 +24,7 @@ public final class RetentionClock {
 
     private long ceilingMillis;
     private long readNanos;
-    private boolean read;
+    private boolean hasReading;
 
     /** @param lastMillis the {@link #ceilingMillis()} that was kept by the process before, or {@link #UNKNOWN}: then the wall clock is believed once */
     public RetentionClock(long lastMillis) {
@@ -33,7 +33,7 @@ public final class RetentionClock {
 
     /** The time now, in milliseconds since 1970. */
     public long read(long wallMillis, long monotonicNanos) {
-        long elapsed = read ? Math.max(0, (monotonicNanos - readNanos) / NANOS_PER_MILLI) : 0;
+        long elapsed = hasReading ? Math.max(0, (monotonicNanos - readNanos) / NANOS_PER_MILLI) : 0;
         if (wallMillis < FIRST_PLAUSIBLE_MILLIS) {
             return NO_TIME;
         }
@@ -42,10 +42,10 @@ public final class RetentionClock {
         }
         long highest = ceilingMillis + 2 * elapsed;
         ceilingMillis = Math.max(ceilingMillis + elapsed, Math.min(wallMillis, highest));
-        readNanos = read
+        readNanos = hasReading
                 ? readNanos + elapsed * NANOS_PER_MILLI
                 : monotonicNanos; // what is less than a millisecond counts later
-        read = true;
+        hasReading = true;
         return Math.min(wallMillis, ceilingMillis);
     }
 

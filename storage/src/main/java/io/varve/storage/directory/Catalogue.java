@@ -30,8 +30,8 @@ import java.util.UUID;
 final class Catalogue implements AutoCloseable {
     private static final long MAGIC = 0x5652_5643_4154_4131L; // VRVCATA1
     private static final int PAYLOAD_BYTES = 32;
-    private static final int CAME = 1;
-    private static final int WENT = 2;
+    private static final int ADDED = 1;
+    private static final int REMOVED = 2;
 
     private final EntryFile entries;
     private final Map<LogId, Long> incarnations = new TreeMap<>(); // guarded by this
@@ -57,7 +57,7 @@ final class Catalogue implements AutoCloseable {
 
     private static Catalogue of(EntryFile entries) {
         Catalogue catalogue = new Catalogue(entries);
-        for (ByteBuffer entry : catalogue.entries.found()) {
+        for (ByteBuffer entry : catalogue.entries.loadedEntries()) {
             catalogue.replay(entry);
         }
         return catalogue;
@@ -66,7 +66,7 @@ final class Catalogue implements AutoCloseable {
     private synchronized void replay(ByteBuffer entry) {
         LogId id = id(entry);
         lastIncarnation = Math.max(lastIncarnation, entry.getLong(24));
-        if (entry.getInt(0) == CAME) {
+        if (entry.getInt(0) == ADDED) {
             incarnations.put(id, entry.getLong(24));
             removed.remove(id);
         } else {
@@ -89,42 +89,42 @@ final class Catalogue implements AutoCloseable {
     }
 
     /** Whether the log went and nothing came after it: files that are left of it are to be deleted. */
-    boolean wentBefore(LogId id) {
+    boolean wasRemoved(LogId id) {
         return removed.contains(id);
     }
 
     /** Durable when it returns. */
     void add(Collection<LogId> ids) throws IOException {
-        List<ByteBuffer> came = new ArrayList<>();
+        List<ByteBuffer> added = new ArrayList<>();
         synchronized (this) {
-            ids.forEach(id -> came.add(entry(CAME, id, ++lastIncarnation)));
+            ids.forEach(id -> added.add(entry(ADDED, id, ++lastIncarnation)));
         }
-        entries.appendAll(came);
+        entries.appendAll(added);
         synchronized (this) {
-            came.forEach(entry -> incarnations.put(id(entry), entry.getLong(24)));
+            added.forEach(entry -> incarnations.put(id(entry), entry.getLong(24)));
         }
     }
 
     /** Durable when it returns. */
     void remove(LogId id) throws IOException {
-        entries.append(entry(WENT, id, 0));
+        entries.append(entry(REMOVED, id, 0));
         synchronized (this) {
             incarnations.remove(id);
         }
     }
 
     /** Drops what is history, when half of the file is, or it was damaged, or {@code anyway}; {@code adopted} were found without an entry. */
-    synchronized void tidy(List<LogId> adopted, boolean anyway) throws IOException {
+    synchronized void compact(List<LogId> adopted, boolean force) throws IOException {
         for (LogId id : adopted) {
             incarnations.put(id, ++lastIncarnation);
         }
-        boolean mostlyHistory = entries.found().size() > 2 * incarnations.size() + 64;
-        entries.forgetFound();
-        if (!anyway && !damaged() && !mostlyHistory && adopted.isEmpty()) {
+        boolean mostlyObsolete = entries.loadedEntries().size() > 2 * incarnations.size() + 64;
+        entries.releaseLoadedEntries();
+        if (!force && !damaged() && !mostlyObsolete && adopted.isEmpty()) {
             return;
         }
         List<ByteBuffer> kept = new ArrayList<>();
-        incarnations.forEach((id, incarnation) -> kept.add(entry(CAME, id, incarnation)));
+        incarnations.forEach((id, incarnation) -> kept.add(entry(ADDED, id, incarnation)));
         entries.rewrite(kept);
     }
 

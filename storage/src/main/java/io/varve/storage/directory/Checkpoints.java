@@ -42,13 +42,13 @@ final class Checkpoints {
     private final FileStore files;
     private final Path path;
     private final Path ballast;
-    private final AtomicLong asked = new AtomicLong();
+    private final AtomicLong requests = new AtomicLong();
     /** Of logs that are gone, as far as the file may still have them. */
-    private final Set<LogId> outdated = ConcurrentHashMap.newKeySet();
+    private final Set<LogId> removedLogs = ConcurrentHashMap.newKeySet();
 
-    private long covered; // guarded by this; of those who asked, the last one whose news are written
-    private @Nullable ByteBuffer last; // guarded by this
-    private boolean ballastGone; // guarded by this; and room for another one was not there yet
+    private long coveredRequest; // guarded by this; of those who asked, the last one whose news are written
+    private @Nullable ByteBuffer lastContent; // guarded by this
+    private boolean ballastReleased; // guarded by this; and room for another one was not there yet
 
     Checkpoints(FileStore files, Path directory) {
         this.files = files;
@@ -77,27 +77,27 @@ final class Checkpoints {
      * @param current what there is to say at the moment when it is called
      */
     void write(Supplier<Map<LogId, Checkpoint>> current) throws IOException {
-        long turn = asked.incrementAndGet();
+        long request = requests.incrementAndGet();
         synchronized (this) {
-            if (turn <= covered) {
+            if (request <= coveredRequest) {
                 return;
             }
-            long covers = asked.get(); // before the logs are asked
-            List<LogId> gone = List.copyOf(outdated);
+            long lastRequest = requests.get(); // before the logs are asked
+            List<LogId> removed = List.copyOf(removedLogs);
             replaceIfChanged(current.get());
-            gone.forEach(outdated::remove);
-            covered = covers;
+            removed.forEach(removedLogs::remove);
+            coveredRequest = lastRequest;
         }
     }
 
     /** The log is gone, and nothing more is to be said of it. Of thousands at once each would write the file for all others. */
-    void outdate(LogId id) {
-        outdated.add(id);
+    void markRemoved(LogId id) {
+        removedLogs.add(id);
     }
 
     /** Makes sure that the file has nothing of a log that comes back under this id: it would be taken for a damaged one. */
-    void forget(LogId id, Supplier<Map<LogId, Checkpoint>> current) throws IOException {
-        if (outdated.contains(id)) {
+    void purge(LogId id, Supplier<Map<LogId, Checkpoint>> current) throws IOException {
+        if (removedLogs.contains(id)) {
             write(current);
         }
     }
@@ -111,32 +111,32 @@ final class Checkpoints {
                 .putLong(checkpoint.recoveryPoint())
                 .putLong(checkpoint.logStartOffset()));
         content.flip();
-        if (content.equals(last)) {
+        if (content.equals(lastContent)) {
             return;
         }
-        last = null; // after a failure nobody knows which of both is there
+        lastContent = null; // after a failure nobody knows which of both is there
         try {
             SmallFile.replace(files, path, MAGIC, content);
         } catch (IOException e) {
-            if (!ballastHelps(e)) {
+            if (!releaseBallastIfFull(e)) {
                 throw e;
             }
             SmallFile.replace(files, path, MAGIC, content);
         }
-        last = content;
-        if (ballastGone && files.freeBytes(path) > ROOM_FOR_BALLAST_BYTES) {
-            keepBallast();
+        lastContent = content;
+        if (ballastReleased && files.freeBytes(path) > ROOM_FOR_BALLAST_BYTES) {
+            ensureBallast();
         }
     }
 
     /** Whether the disk was full and has room again, because the ballast went: then it is worth to try again. */
-    synchronized boolean ballastHelps(IOException failure) throws IOException {
+    synchronized boolean releaseBallastIfFull(IOException failure) throws IOException {
         if (LogException.of("checkpoint", failure).kind() != Kind.DISK_FULL || !files.exists(ballast)) {
             return false;
         }
         LOG.warn("{}: the disk is full; deleting the ballast file to make room", path);
         files.delete(ballast);
-        ballastGone = true;
+        ballastReleased = true;
         return true;
     }
 
@@ -144,25 +144,25 @@ final class Checkpoints {
     synchronized boolean isIntact() throws IOException {
         boolean intact = SmallFile.read(files, path, MAGIC).isPresent();
         if (!intact) {
-            last = null;
+            lastContent = null;
         }
         return intact;
     }
 
     /** Makes sure that the ballast is there, if there is room for it. */
-    synchronized void keepBallast() {
+    synchronized void ensureBallast() {
         try {
             if (!files.exists(ballast)) {
                 try (StoreFile file = files.open(ballast, Mode.REPLACE)) {
                     file.writeFully(ByteBuffer.allocate(BALLAST_BYTES), 0);
                 }
             }
-            ballastGone = false;
+            ballastReleased = false;
         } catch (IOException e) {
             try {
                 files.delete(ballast); // a partial one takes the room of something better
-            } catch (IOException again) {
-                LOG.warn("{}: {}", ballast, again.toString());
+            } catch (IOException deleteFailure) {
+                LOG.warn("{}: {}", ballast, deleteFailure.toString());
             }
         }
     }

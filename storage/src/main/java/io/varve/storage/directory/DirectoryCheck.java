@@ -52,29 +52,29 @@ public final class DirectoryCheck {
             check.read(0, 0);
         } catch (LogException e) {
             String remedy = "the node cannot start; restore the file, or treat the disk as lost and replace it";
-            found(MetaFile.NAME, Severity.DAMAGED, String.valueOf(e.getMessage()), remedy);
+            report(MetaFile.NAME, Severity.DAMAGED, String.valueOf(e.getMessage()), remedy);
         }
         Catalogue catalogue = Catalogue.inspect(files, path.resolve("catalogue"));
         Set<LogId> ids = new TreeSet<>(catalogue.ids());
-        folders(ids);
+        checkLogFolders(ids);
         // A log's directory is created after its entry is durable, so one without an entry proves that a hole is
         // damage.
         boolean interrupted =
                 catalogue.hasOnlyHoles() && ids.size() == catalogue.ids().size();
-        shared("catalogue", catalogue.damaged() && !interrupted, "the next start rebuilds it from the log directories");
+        reportSharedFile("catalogue", catalogue.damaged() && !interrupted, "the next start rebuilds it from the log directories");
         if (interrupted) {
-            found(
+            report(
                     "catalogue",
                     Severity.NOTE,
                     "the creation of logs was interrupted",
                     "the next start rewrites the file");
         }
         EpochFile epochs = EpochFile.inspect(files, path.resolve("epochs"));
-        shared("epochs", epochs.damaged(), "the next start rebuilds the leader epochs from the batches");
+        reportSharedFile("epochs", epochs.damaged(), "the next start rebuilds the leader epochs from the batches");
         @Nullable
         Map<LogId, Checkpoint> checkpoints = new Checkpoints(files, path).read().orElse(null);
-        boolean wanted = checkpoints == null && !catalogue.ids().isEmpty();
-        shared("checkpoints", wanted, "the next start checks the last segment of every log in full");
+        boolean missing = checkpoints == null && !catalogue.ids().isEmpty();
+        reportSharedFile("checkpoints", missing, "the next start checks the last segment of every log in full");
         for (LogId id : ids) {
             Checkpoint checkpoint = checkpoints == null ? null : checkpoints.getOrDefault(id, Checkpoint.NONE);
             var chain = epochs.damaged() || epochs.chain(id).entries().isEmpty() ? null : epochs.chain(id);
@@ -82,25 +82,25 @@ public final class DirectoryCheck {
         }
     }
 
-    private void shared(String name, boolean damaged, String remedy) {
+    private void reportSharedFile(String name, boolean damaged, String remedy) {
         check.read(0, 0);
         if (damaged) {
-            found(name, Severity.REBUILT, "the file is damaged or missing", remedy);
+            report(name, Severity.REBUILT, "the file is damaged or missing", remedy);
         }
     }
 
-    private void folders(Set<LogId> ids) throws IOException {
+    private void checkLogFolders(Set<LogId> ids) throws IOException {
         for (String name : files.list(path.resolve("logs"))) {
             try {
                 if (ids.add(LogId.parse(name))) {
-                    found(
+                    report(
                             "logs/" + name,
                             Severity.NOTE,
                             "the catalogue has no entry for this log",
                             "the next start adds it to the catalogue");
                 }
             } catch (IllegalArgumentException notALog) {
-                found(
+                report(
                         "logs/" + name,
                         Severity.NOTE,
                         "this is not an active log",
@@ -109,7 +109,7 @@ public final class DirectoryCheck {
         }
     }
 
-    private void found(String name, Severity severity, String problem, String remedy) {
+    private void report(String name, Severity severity, String problem, String remedy) {
         check.found(new Finding(path.resolve(name), severity, -1, -1, problem, remedy));
     }
 }

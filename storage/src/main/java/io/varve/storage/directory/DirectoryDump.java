@@ -117,14 +117,14 @@ public final class DirectoryDump {
 
     /** One pass over a log. Offsets are dense (I9), so every gap is a loss. */
     private final class Walk {
-        private final Deque<JournaledBatch> pieces;
+        private final Deque<JournaledBatch> batches;
         private final Visitor visitor;
         private final List<String> lost = new ArrayList<>();
         private long nextOffset;
         private boolean endsInDamage;
 
-        Walk(List<JournaledBatch> pieces, Visitor visitor, long startOffset) {
-            this.pieces = new ArrayDeque<>(pieces);
+        Walk(List<JournaledBatch> batches, Visitor visitor, long startOffset) {
+            this.batches = new ArrayDeque<>(batches);
             this.visitor = visitor;
             this.nextOffset = startOffset;
         }
@@ -155,8 +155,8 @@ public final class DirectoryDump {
         }
 
         private void takeFromJournal(long endOffset) throws IOException {
-            while (!pieces.isEmpty() && pieces.getFirst().baseOffset() < endOffset) {
-                JournaledBatch piece = pieces.removeFirst();
+            while (!batches.isEmpty() && batches.getFirst().baseOffset() < endOffset) {
+                JournaledBatch piece = batches.removeFirst();
                 if (piece.baseOffset() < nextOffset) {
                     continue;
                 }
@@ -171,14 +171,14 @@ public final class DirectoryDump {
 
         private void visit(ByteBuffer batch) throws IOException {
             if (BatchHeader.nextOffset(batch, 0) > nextOffset) {
-                loseUpTo(BatchHeader.baseOffset(batch, 0));
+                recordLossUpTo(BatchHeader.baseOffset(batch, 0));
                 nextOffset = BatchHeader.nextOffset(batch, 0);
                 endsInDamage = false;
                 visitor.visit(batch);
             }
         }
 
-        private void loseUpTo(long endOffset) {
+        private void recordLossUpTo(long endOffset) {
             if (endOffset > nextOffset) {
                 lost.add("offsets " + nextOffset + " to " + (endOffset - 1));
             }
@@ -189,7 +189,7 @@ public final class DirectoryDump {
             if (endsInDamage) {
                 lost.add("offsets from " + nextOffset + " on");
             } else {
-                loseUpTo(recoveryPoint);
+                recordLossUpTo(recoveryPoint);
             }
             return lost;
         }

@@ -26,7 +26,7 @@ final class DirectoryLock {
         }
     }
 
-    static void giveBack(Closeable lock) {
+    static void release(Closeable lock) {
         try {
             lock.close();
         } catch (IOException e) {

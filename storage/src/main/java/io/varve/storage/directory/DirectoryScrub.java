@@ -20,7 +20,7 @@ final class DirectoryScrub {
     private final List<String> damaged = new ArrayList<>();
 
     /** Looks at a file that its owner guards, and writes it anew if need be. */
-    interface Look {
+    interface FileCheck {
         boolean isIntact() throws IOException;
     }
 
@@ -31,15 +31,15 @@ final class DirectoryScrub {
     }
 
     /** Names of those that were damaged, and are written anew. */
-    List<String> run(Catalogue catalogue, EpochFile epochs, Look checkpoints) throws IOException {
-        note("catalogue", catalogue.scrub());
-        note("epochs", epochs.scrub());
-        note(MetaFile.NAME, MetaFile.scrub(files, path, identity));
-        note("checkpoints", checkpoints.isIntact());
+    List<String> run(Catalogue catalogue, EpochFile epochs, FileCheck checkpoints) throws IOException {
+        report("catalogue", catalogue.scrub());
+        report("epochs", epochs.scrub());
+        report(MetaFile.NAME, MetaFile.scrub(files, path, identity));
+        report("checkpoints", checkpoints.isIntact());
         return damaged;
     }
 
-    private void note(String name, boolean intact) {
+    private void report(String name, boolean intact) {
         if (!intact) {
             LOG.warn("{} was damaged and has been rewritten", path.resolve(name));
             damaged.add(name);

@@ -52,7 +52,7 @@ final class EntryFile implements AutoCloseable {
     private final Path path;
     private final long magic;
     private final int entryBytes;
-    private final ArrayList<ByteBuffer> found = new ArrayList<>();
+    private final ArrayList<ByteBuffer> loadedEntries = new ArrayList<>();
     /** What the file must say, up to the position; of one that is only inspected or damaged, what it says. */
     private ByteBuffer content = ByteBuffer.allocate(0); // guarded by writing
 
@@ -92,14 +92,14 @@ final class EntryFile implements AutoCloseable {
     }
 
     /** What was in the file when it was opened, in order. */
-    List<ByteBuffer> found() {
-        return found;
+    List<ByteBuffer> loadedEntries() {
+        return loadedEntries;
     }
 
     /** Its owner has seen what was found. */
-    void forgetFound() {
-        found.clear();
-        found.trimToSize();
+    void releaseLoadedEntries() {
+        loadedEntries.clear();
+        loadedEntries.trimToSize();
     }
 
     /** Whether entries, or all of them, were lost to something other than a torn end. */
@@ -121,19 +121,19 @@ final class EntryFile implements AutoCloseable {
         }
         int whole = (all.limit() - HEADER_BYTES) / entryBytes;
         int firstBad = whole;
-        boolean rotted = false;
+        boolean corrupt = false;
         for (int i = 0; i < whole; i++) {
             int at = HEADER_BYTES + i * entryBytes;
             ByteBuffer payload = all.slice(at, entryBytes - CRC_BYTES);
             if (all.getInt(at + entryBytes - CRC_BYTES) == crc(i, payload)) {
-                found.add(payload);
+                loadedEntries.add(payload);
             } else {
                 firstBad = Math.min(firstBad, i);
-                rotted |= !isUnfinished(all, at);
+                corrupt |= !isUnfinished(all, at);
             }
         }
-        onlyHoles = !rotted && found.size() > firstBad;
-        damaged = rotted || onlyHoles;
+        onlyHoles = !corrupt && loadedEntries.size() > firstBad;
+        damaged = corrupt || onlyHoles;
         content = all;
     }
 
@@ -149,7 +149,7 @@ final class EntryFile implements AutoCloseable {
         if (damaged) {
             return; // rewritten by the owner, who knows what should be there
         }
-        count = found.size();
+        count = loadedEntries.size();
         content.position((int) position());
         StoreFile opened = files.open(path, Mode.WRITE);
         file = opened;
@@ -193,16 +193,16 @@ final class EntryFile implements AutoCloseable {
         if (payloads.isEmpty()) {
             return;
         }
-        Pending mine = new Pending(payloads);
+        Pending request = new Pending(payloads);
         synchronized (this) {
-            pending.add(mine);
+            pending.add(request);
         }
         writing.lock();
         try {
-            if (!mine.done) { // else another thread's flush took it along
+            if (!request.done) { // else another thread's flush took it along
                 writeGroup();
             }
-            IOException failure = mine.failure;
+            IOException failure = request.failure;
             if (failure != null) {
                 throw new IOException(failure.getMessage(), failure);
             }
@@ -252,10 +252,10 @@ final class EntryFile implements AutoCloseable {
             throw e;
         }
         count = index;
-        keep(bytes.rewind());
+        appendToContent(bytes.rewind());
     }
 
-    private void keep(ByteBuffer more) {
+    private void appendToContent(ByteBuffer more) {
         if (content.capacity() - content.position() < more.remaining()) {
             ByteBuffer larger = ByteBuffer.allocate(2 * content.position() + more.remaining());
             content = larger.put(content.flip());
@@ -282,9 +282,9 @@ final class EntryFile implements AutoCloseable {
             return false;
         }
         ByteBuffer expected = content.duplicate().flip();
-        ByteBuffer there = SmallFile.readRaw(files, path);
-        return there.limit() >= expected.limit()
-                && there.slice(0, expected.limit()).equals(expected);
+        ByteBuffer actual = SmallFile.readRaw(files, path);
+        return actual.limit() >= expected.limit()
+                && actual.slice(0, expected.limit()).equals(expected);
     }
 
     /** Replaces the whole file, durably. */

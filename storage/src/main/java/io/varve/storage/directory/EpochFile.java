@@ -30,12 +30,12 @@ import java.util.UUID;
 final class EpochFile implements AutoCloseable {
     private static final long MAGIC = 0x5652_5645_504f_4331L; // VRVEPOC1
     private static final int PAYLOAD_BYTES = 36;
-    private static final int BEGAN = 1;
-    private static final int CUT = 2;
+    private static final int STARTED = 1;
+    private static final int TRUNCATED = 2;
 
     private final EntryFile entries;
     private final boolean damaged;
-    private final Map<LogId, EpochChain> found = new TreeMap<>();
+    private final Map<LogId, EpochChain> chains = new TreeMap<>();
 
     private EpochFile(EntryFile entries, boolean damaged) {
         this.entries = entries;
@@ -58,7 +58,7 @@ final class EpochFile implements AutoCloseable {
     private static EpochFile of(EntryFile entries) {
         EpochFile opened = new EpochFile(entries, entries.damaged());
         if (!opened.damaged) {
-            for (ByteBuffer entry : entries.found()) {
+            for (ByteBuffer entry : entries.loadedEntries()) {
                 opened.replay(entry);
             }
         }
@@ -67,11 +67,11 @@ final class EpochFile implements AutoCloseable {
 
     private void replay(ByteBuffer entry) {
         LogId id = new LogId(new UUID(entry.getLong(4), entry.getLong(12)), entry.getInt(20));
-        EpochChain chain = found.getOrDefault(id, EpochChain.EMPTY);
+        EpochChain chain = chains.getOrDefault(id, EpochChain.EMPTY);
         long offset = entry.getLong(28);
-        found.put(
+        chains.put(
                 id,
-                entry.getInt(0) == BEGAN ? chain.with(new EpochEntry(entry.getInt(24), offset)) : chain.cutAt(offset));
+                entry.getInt(0) == STARTED ? chain.with(new EpochEntry(entry.getInt(24), offset)) : chain.truncatedTo(offset));
     }
 
     /** Chains are then built anew from the batches. */
@@ -81,29 +81,29 @@ final class EpochFile implements AutoCloseable {
 
     /** The chain that was in the file when it was opened. */
     EpochChain chain(LogId id) {
-        return found.getOrDefault(id, EpochChain.EMPTY);
+        return chains.getOrDefault(id, EpochChain.EMPTY);
     }
 
-    void began(LogId id, EpochEntry link) throws IOException {
-        entries.append(entry(BEGAN, id, link.leaderEpoch(), link.startOffset()));
+    void append(LogId id, EpochEntry epoch) throws IOException {
+        entries.append(entry(STARTED, id, epoch.leaderEpoch(), epoch.startOffset()));
     }
 
-    void cut(LogId id, long endOffset) throws IOException {
-        entries.append(entry(CUT, id, 0, endOffset));
+    void truncate(LogId id, long endOffset) throws IOException {
+        entries.append(entry(TRUNCATED, id, 0, endOffset));
     }
 
     /** Writes these chains in place of the whole file, when it was damaged, mostly history, knows logs that are gone, or {@code anyway}. */
-    void tidy(Map<LogId, List<EpochEntry>> live, boolean anyway) throws IOException {
+    void compact(Map<LogId, List<EpochEntry>> live, boolean force) throws IOException {
         List<ByteBuffer> kept = new ArrayList<>();
         live.forEach((id, chain) ->
-                chain.forEach(link -> kept.add(entry(BEGAN, id, link.leaderEpoch(), link.startOffset()))));
-        boolean foreign = found.entrySet().stream()
+                chain.forEach(epoch -> kept.add(entry(STARTED, id, epoch.leaderEpoch(), epoch.startOffset()))));
+        boolean hasRemovedLogs = chains.entrySet().stream()
                 .anyMatch(each -> !each.getValue().entries().isEmpty() && !live.containsKey(each.getKey()));
-        if (anyway || damaged || foreign || entries.found().size() > 2 * kept.size() + 64) {
+        if (force || damaged || hasRemovedLogs || entries.loadedEntries().size() > 2 * kept.size() + 64) {
             entries.rewrite(kept);
         }
-        found.clear(); // logs have their chains
-        entries.forgetFound();
+        chains.clear(); // logs have their chains
+        entries.releaseLoadedEntries();
     }
 
     private static ByteBuffer entry(int kind, LogId id, int epoch, long offset) {

@@ -19,7 +19,7 @@ record JournaledLogs(Map<LogId, SegmentedLog> logs, LogHome home) implements Jou
     @Override
     public CompletableFuture<Void> flush(LogId id, long endOffset) {
         SegmentedLog log = logs.get(id);
-        return log == null || log.isFlushedItselfTo(endOffset) ? CompletableFuture.completedFuture(null) : log.flush();
+        return log == null || log.isSegmentFlushedTo(endOffset) ? CompletableFuture.completedFuture(null) : log.flush();
     }
 
     @Override

@@ -39,7 +39,7 @@ final class LogFolders {
     }
 
     /** Finishes what a crash interrupted, and returns the logs that the catalogue does not know: it lost them, for a folder comes after its entry. */
-    List<LogId> settle(Catalogue catalogue) throws IOException {
+    List<LogId> reconcile(Catalogue catalogue) throws IOException {
         if (!files.isDirectory(logs)) {
             throw new LogException(Kind.FOREIGN, logs + " is not a directory");
         }
@@ -57,7 +57,7 @@ final class LogFolders {
             if (!files.isDirectory(logs.resolve(name))) {
                 throw new LogException(Kind.FOREIGN, logs.resolve(name) + " is not a directory");
             }
-            if (catalogue.wentBefore(id.get())) {
+            if (catalogue.wasRemoved(id.get())) {
                 delete(id.get());
             } else if (!known.contains(id.get())) {
                 LOG.warn("log {}: missing from the catalogue; adding it again", id.get());
@@ -77,7 +77,7 @@ final class LogFolders {
 
     void delete(LogId id) throws IOException {
         deleteFolder(logs.resolve(id + DELETED)); // of an earlier time, which did not come to its end
-        moveAndThen(id, id + DELETED);
+        renameLog(id, id + DELETED);
         deleteFolder(logs.resolve(id + DELETED));
     }
 
@@ -95,10 +95,10 @@ final class LogFolders {
         while (files.exists(logs.resolve(id + "." + millis + suffix))) {
             millis++;
         }
-        moveAndThen(id, id + "." + millis + suffix);
+        renameLog(id, id + "." + millis + suffix);
     }
 
-    private void moveAndThen(LogId id, String name) throws IOException {
+    private void renameLog(LogId id, String name) throws IOException {
         if (files.exists(logs.resolve(id.toString()))) {
             files.rename(logs.resolve(id.toString()), logs.resolve(name));
             files.forceDirectory(logs);
@@ -118,8 +118,8 @@ final class LogFolders {
         long limit = clock.millis() - age.toMillis();
         int count = 0;
         try {
-            List<Aside> aside = setAside(suffix);
-            for (Aside each : aside) {
+            List<MovedLog> aside = setAside(suffix);
+            for (MovedLog each : aside) {
                 if (each.millis < limit || aside.size() - count > most) {
                     deleteFolder(logs.resolve(each.name));
                     count++;
@@ -131,18 +131,18 @@ final class LogFolders {
         return count;
     }
 
-    private record Aside(String name, long millis) {}
+    private record MovedLog(String name, long millis) {}
 
     /** What was set aside for this reason, oldest first. */
-    private List<Aside> setAside(String suffix) throws IOException {
-        List<Aside> aside = new ArrayList<>();
+    private List<MovedLog> setAside(String suffix) throws IOException {
+        List<MovedLog> aside = new ArrayList<>();
         for (String name : files.list(logs)) {
             int dot = name.indexOf('.');
             if (dot >= 0 && name.endsWith(suffix)) {
-                aside.add(new Aside(name, millis(name, dot, suffix)));
+                aside.add(new MovedLog(name, millis(name, dot, suffix)));
             }
         }
-        aside.sort(Comparator.comparingLong(Aside::millis).thenComparing(Aside::name));
+        aside.sort(Comparator.comparingLong(MovedLog::millis).thenComparing(MovedLog::name));
         return aside;
     }
 

@@ -50,16 +50,16 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     private final EpochFile epochs;
     private final Checkpoints checkpoints;
     private final LogFolders folders;
-    private final FlushFailureMark mark;
+    private final FlushFailureMark flushFailureMark;
     private final Journal journal;
     private final boolean flushFailedBefore;
     private final CleanStopMark cleanStop;
     private boolean closedCleanly;
     private final ConcurrentSkipListMap<LogId, SegmentedLog> logs = new ConcurrentSkipListMap<>();
     /** Of damaged logs, as they were found: they stay in the file, or the damage would be forgotten. */
-    private final Map<LogId, Checkpoint> kept = new ConcurrentSkipListMap<>();
+    private final Map<LogId, Checkpoint> damagedCheckpoints = new ConcurrentSkipListMap<>();
     /** On their way out: what the disk refused of that, the next attempt does. */
-    private final Set<LogId> leaving = ConcurrentHashMap.newKeySet();
+    private final Set<LogId> removing = ConcurrentHashMap.newKeySet();
 
     private @Nullable LogException failure; // guarded by this
     private @Nullable Consumer<LogException> offlineListener; // guarded by this
@@ -73,8 +73,8 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         this.settings = settings;
         this.identity = identity;
         this.lock = lock;
-        mark = new FlushFailureMark(files, path);
-        flushFailedBefore = mark.isSet();
+        flushFailureMark = new FlushFailureMark(files, path);
+        flushFailedBefore = flushFailureMark.isSet();
         cleanStop = new CleanStopMark(files, path);
         folders = new LogFolders(files, logsDirectory(), settings.clock());
         catalogue = Catalogue.open(files, path.resolve("catalogue"));
@@ -103,7 +103,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
             throw LogException.of(path + ": opening", e);
         } finally {
             if (!opened) {
-                DirectoryLock.giveBack(lock);
+                DirectoryLock.release(lock);
             }
         }
     }
@@ -114,10 +114,10 @@ public final class OpenDirectory implements DataDirectory, LogHome {
             LOG.warn("{}: no checkpoints were found; checking the last segment of every log in full", path);
         }
         closedCleanly = cleanStop.take() && found.isPresent();
-        journal.forgetFound(closedCleanly);
+        journal.discardScanIf(closedCleanly);
         // A crash may have come before their name was flushed: what recovery deletes must not be missing if they go.
         files.forceDirectory(path);
-        catalogue.tidy(folders.settle(catalogue), flushFailedBefore);
+        catalogue.compact(folders.reconcile(catalogue), flushFailedBefore);
         Map<LogId, CompletableFuture<SegmentedLog>> opening = new TreeMap<>();
         for (LogId id : catalogue.ids()) {
             Checkpoint checkpoint =
@@ -134,15 +134,15 @@ public final class OpenDirectory implements DataDirectory, LogHome {
             logs.put(each.getKey(), log);
             chains.put(each.getKey(), log.epochChain());
             if (log.damage().isPresent()) {
-                kept.put(each.getKey(), found.map(all -> all.get(each.getKey())).orElse(Checkpoint.NONE));
+                damagedCheckpoints.put(each.getKey(), found.map(all -> all.get(each.getKey())).orElse(Checkpoint.NONE));
             }
         }
-        epochs.tidy(chains, flushFailedBefore);
+        epochs.compact(chains, flushFailedBefore);
         checkpoint();
-        journal.begin(!kept.isEmpty());
+        journal.start(!damagedCheckpoints.isEmpty());
         closedCleanly = false;
-        mark.clear();
-        checkpoints.keepBallast();
+        flushFailureMark.clear();
+        checkpoints.ensureBallast();
     }
 
     private SegmentedLog openLog(LogId id, @Nullable Checkpoint checkpoint) {
@@ -188,7 +188,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     @Override
     public PartitionLog create(LogId id, LogSettings logSettings) throws LogException {
         createAll(Map.of(id, logSettings));
-        return find(id).orElseThrow(() -> onItsWayOut(id));
+        return find(id).orElseThrow(() -> beingRemoved(id));
     }
 
     @Override
@@ -198,13 +198,13 @@ public final class OpenDirectory implements DataDirectory, LogHome {
             for (Map.Entry<LogId, LogSettings> each : wanted.entrySet()) {
                 LogId id = each.getKey();
                 SegmentedLog existing = logs.get(id);
-                if (leaving.contains(id)) {
-                    throw onItsWayOut(id);
+                if (removing.contains(id)) {
+                    throw beingRemoved(id);
                 } else if (existing != null) {
                     existing.configure(each.getValue());
                 } else {
                     requireOpen();
-                    checkpoints.forget(id, this::currentCheckpoints);
+                    checkpoints.purge(id, this::currentCheckpoints);
                     created.put(id, SegmentedLog.open(id, this, each.getValue(), Checkpoint.NONE, EpochChain.EMPTY));
                 }
             }
@@ -215,7 +215,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         created.forEach(logs::putIfAbsent);
     }
 
-    private static LogException onItsWayOut(LogId id) {
+    private static LogException beingRemoved(LogId id) {
         return new LogException(Kind.CLOSED, "log " + id + " is being removed, and its files still exist");
     }
 
@@ -238,12 +238,12 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         }
         try {
             await(damaged.abandon());
-            journal.cut(id, 0);
+            journal.truncate(id, 0);
             folders.setAsideDamaged(id); // from here on the log is damaged because it has no files, until a checkpoint
-            epochs.cut(id, 0);
+            epochs.truncate(id, 0);
             SegmentedLog fresh = SegmentedLog.open(id, this, damaged.settings(), Checkpoint.NONE, EpochChain.EMPTY);
             logs.put(id, fresh); // first: what is kept of a log counts only while the log has nothing to say
-            kept.remove(id);
+            damagedCheckpoints.remove(id);
             checkpoint();
             return fresh;
         } catch (IOException e) {
@@ -270,50 +270,50 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         }
     }
 
-    private interface Removal {
+    private interface IoAction {
         void run() throws IOException;
     }
 
     /** First nobody uses it, then the catalogue forgets it, then its traces go: a crash in between is finished at the next start. */
-    private void remove(LogId id, Removal files) throws LogException {
+    private void remove(LogId id, IoAction files) throws LogException {
         SegmentedLog log = logs.get(id);
-        if (log == null && !leaving.contains(id)) {
+        if (log == null && !removing.contains(id)) {
             return;
         }
         requireOpen();
         try {
             if (log != null) {
-                if (!leaving.contains(id)) {
+                if (!removing.contains(id)) {
                     await(log.abandon());
-                    leaving.add(id);
+                    removing.add(id);
                 }
-                forget(id);
+                unregister(id);
                 logs.remove(id);
             }
             files.run();
-            epochs.cut(id, 0);
-            kept.remove(id);
-            checkpoints.outdate(id);
-            leaving.remove(id);
+            epochs.truncate(id, 0);
+            damagedCheckpoints.remove(id);
+            checkpoints.markRemoved(id);
+            removing.remove(id);
         } catch (IOException e) {
             throw failed("removing log " + id, e);
         }
     }
 
-    private void forget(LogId id) throws IOException {
+    private void unregister(LogId id) throws IOException {
         try {
-            noteForgotten(id);
+            recordRemoval(id);
         } catch (IOException e) {
-            if (!checkpoints.ballastHelps(e)) {
+            if (!checkpoints.releaseBallastIfFull(e)) {
                 throw e;
             }
-            noteForgotten(id);
+            recordRemoval(id);
         }
     }
 
-    private void noteForgotten(LogId id) throws IOException {
+    private void recordRemoval(LogId id) throws IOException {
         catalogue.remove(id);
-        journal.cut(id, 0); // or a log that comes back under this id would get its batches back
+        journal.truncate(id, 0); // or a log that comes back under this id would get its batches back
     }
 
     /** The catalogue takes nothing more after a failed flush (P36), so only a full disk may be tried again. */
@@ -340,7 +340,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     private Map<LogId, Checkpoint> currentCheckpoints() {
-        Map<LogId, Checkpoint> all = new TreeMap<>(kept);
+        Map<LogId, Checkpoint> all = new TreeMap<>(damagedCheckpoints);
         logs.forEach((id, log) -> {
             Checkpoint checkpoint = log.checkpoint();
             if (checkpoint != null) {
@@ -385,8 +385,8 @@ public final class OpenDirectory implements DataDirectory, LogHome {
             listener = offlineListener;
         }
         LOG.error("{} is offline: {}", path, cause.getMessage());
-        mark.set();
-        logs.values().forEach(log -> log.wentOffline(cause));
+        flushFailureMark.set();
+        logs.values().forEach(log -> log.failOffline(cause));
         if (listener != null) {
             listener.accept(cause);
         }
@@ -433,23 +433,23 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
-    public void epochBegan(LogId id, EpochEntry entry) throws IOException {
-        epochs.began(id, entry);
+    public void appendEpoch(LogId id, EpochEntry entry) throws IOException {
+        epochs.append(id, entry);
     }
 
     @Override
-    public void epochsCut(LogId id, long endOffset) throws IOException {
-        epochs.cut(id, endOffset);
+    public void truncateEpochs(LogId id, long endOffset) throws IOException {
+        epochs.truncate(id, endOffset);
     }
 
     @Override
-    public void filesGone(LogId id) throws IOException {
+    public void deleteFiles(LogId id) throws IOException {
         folders.delete(id);
     }
 
     @Override
     public void abandon() {
-        logs.values().forEach(SegmentedLog::forget);
+        logs.values().forEach(SegmentedLog::simulateCrash);
     }
 
     @Override
@@ -472,10 +472,10 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         first = attempt(first, journal::close);
         first = attempt(first, catalogue::close);
         first = attempt(first, epochs::close);
-        boolean allWell = first == null
+        boolean clean = first == null
                 && failure().isEmpty()
                 && logs.values().stream().noneMatch(log -> log.failure().isPresent());
-        if (allWell) {
+        if (clean) {
             first = attempt(first, cleanStop::set);
         }
         first = attempt(first, lock::close);
@@ -484,7 +484,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         }
     }
 
-    private static @Nullable IOException attempt(@Nullable IOException before, Removal action) {
+    private static @Nullable IOException attempt(@Nullable IOException before, IoAction action) {
         try {
             action.run();
             return before;

@@ -18,26 +18,26 @@ public final class FullDisk {
     /** For a quota there is no such device: the launcher starts nodes in English. */
     private static final String NO_QUOTA = "quota exceeded";
 
-    private static final String NO_SPACE_HERE = ask();
+    private static final String NO_SPACE_LOCALIZED = probeMessage();
 
     private FullDisk() {}
 
     /** Whether an operation failed because there is no space, inode or quota left. */
     public static boolean isCauseOf(IOException failure) {
-        String said = String.valueOf(failure.getMessage());
-        String english = said.toLowerCase(Locale.ROOT);
-        return said.contains(NO_SPACE_HERE) || english.contains(NO_SPACE) || english.contains(NO_QUOTA);
+        String message = String.valueOf(failure.getMessage());
+        String lowerCase = message.toLowerCase(Locale.ROOT);
+        return message.contains(NO_SPACE_LOCALIZED) || lowerCase.contains(NO_SPACE) || lowerCase.contains(NO_QUOTA);
     }
 
-    private static String ask() {
+    private static String probeMessage() {
         try (FileChannel full = FileChannel.open(ALWAYS_FULL, StandardOpenOption.WRITE)) {
             full.write(ByteBuffer.allocate(1));
         } catch (IOException e) {
-            String said = e.getMessage();
-            if (said != null
-                    && !said.isBlank()
-                    && !said.contains(ALWAYS_FULL.toString())) { // else it could not be opened
-                return said;
+            String message = e.getMessage();
+            if (message != null
+                    && !message.isBlank()
+                    && !message.contains(ALWAYS_FULL.toString())) { // else it could not be opened
+                return message;
             }
         }
         return NO_SPACE;

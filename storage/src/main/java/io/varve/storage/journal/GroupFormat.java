@@ -34,15 +34,15 @@ final class GroupFormat {
     static final int ENTRIES_AT = COUNT_AT + 2 * Integer.BYTES;
     static final int ENTRY_BYTES = 2 * Long.BYTES + 2 * Integer.BYTES + Long.BYTES + 2 * Integer.BYTES;
     /** The size of an entry that ends what the journal says of a log: from its offset on, the batches of entries before it are not the log's any more. */
-    static final int CUT = -1;
+    static final int TRUNCATION = -1;
 
     /** More than one group ever has: a count above it is damage. */
     static final int MAX_ENTRIES = 64 << 10;
 
     /** One line of a group: a batch, or a cut. The CRC tells a batch from another one of the same place that was there in an earlier life of the file. */
     record Entry(LogId log, int sizeBytes, long offset, int crc) {
-        static Entry cut(LogId log, long offset) {
-            return new Entry(log, CUT, offset, 0);
+        static Entry truncation(LogId log, long offset) {
+            return new Entry(log, TRUNCATION, offset, 0);
         }
     }
 

@@ -46,7 +46,7 @@ public final class Journal {
 
     private static final String SUFFIX = ".journal";
     /** Groups that find no room before the logs of full files are flushed once more: some of them may have failed the last time. */
-    private static final int DECLINED_BETWEEN_TRIES = 1024;
+    private static final int DECLINED_BETWEEN_RETRIES = 1024;
 
     /** Full files are kept until they have this much for each of their logs, because freeing them costs one flush per log. */
     private static final long KEPT_BYTES_PER_LOG = 1 << 20;
@@ -73,14 +73,14 @@ public final class Journal {
     }
 
     /** A group of one log that waits to be durable. */
-    public interface Turn {
+    public interface FlushRequest {
         LogId id();
 
         /** In order, each retained until {@link #ended}. */
         List<Chunk> chunks();
 
         /** Called once, on an I/O thread. */
-        void ended(Outcome outcome, @Nullable LogException cause);
+        void onComplete(Outcome outcome, @Nullable LogException cause);
     }
 
     /** What the journal needs of its directory. */
@@ -109,14 +109,14 @@ public final class Journal {
     private final ArrayDeque<JournalFile> spare = new ArrayDeque<>(); // guarded by writing
     private @Nullable JournalFile current; // guarded by writing
     private int declined; // guarded by writing
-    private boolean freeing; // guarded by writing
+    private boolean reclaiming; // guarded by writing
     private long lastSequence; // guarded by writing; also of one that was given up
     private long flushedSequence; // guarded by writing
     /** What the last group that was flushed says is needed: a file with older groups may be used again only when this lies behind them. */
     private long flushedFloor; // guarded by writing
 
     private @Nullable JournalFile lastWritten; // guarded by writing
-    private @Nullable JournalScan found;
+    private @Nullable JournalScan openingScan;
 
     private Journal(
             FileStore files, Path directory, UUID directoryId, JournalSettings settings, IoPool ioPool, Logs logs) {
@@ -138,7 +138,7 @@ public final class Journal {
         journal.writeBehind.releaseDiskSpace();
         JournalScan scan = new JournalScan(files, directoryId);
         scan.read(journal.paths());
-        journal.found = scan;
+        journal.openingScan = scan;
         return journal;
     }
 
@@ -155,29 +155,29 @@ public final class Journal {
     }
 
     /** The batches that the journal had of a log when it was opened, in order; empty after {@link #begin}. */
-    public List<JournaledBatch> found(LogId id) {
-        JournalScan scan = found;
+    public List<JournaledBatch> recoveredBatches(LogId id) {
+        JournalScan scan = openingScan;
         return scan == null ? List.of() : scan.of(id);
     }
 
     /** Whether a part of the journal was lost, as it was found. */
-    public boolean foundDamaged() {
-        JournalScan scan = found;
+    public boolean isDamaged() {
+        JournalScan scan = openingScan;
         return scan != null && scan.damaged();
     }
 
     /** If the directory was closed with every log flushed, what is in the journal is history. */
-    public void forgetFound(boolean closedCleanly) {
-        found = closedCleanly ? null : found;
+    public void discardScanIf(boolean closedCleanly) {
+        openingScan = closedCleanly ? null : openingScan;
     }
 
     /**
      * Begins to take turns, after durably forgetting what was found, at once for who looks after a crash. Every log has it in its own files by now; if
      * one could not take it because it is damaged, the files are set aside as {@code journal.damaged}, in the place of older ones.
      */
-    public void begin(boolean setAside) throws IOException {
-        boolean keep = setAside && found != null;
-        found = null;
+    public void start(boolean setAside) throws IOException {
+        boolean keep = setAside && openingScan != null;
+        openingScan = null;
         Path aside = directory.resolveSibling(keep ? "journal.damaged" : "journal.old");
         if (files.exists(directory)) {
             delete(aside);
@@ -243,42 +243,42 @@ public final class Journal {
     }
 
     /** Queues a turn without blocking. The turn may end on another thread before this returns. */
-    public void submit(Turn turn) {
-        queue.add(turn);
+    public void submit(FlushRequest request) {
+        queue.add(request);
     }
 
-    private void commit(List<Turn> turns) {
+    private void commit(List<FlushRequest> requests) {
         Outcome outcome = Outcome.FAILED;
         LogException cause = null;
         try {
-            outcome = write(turns);
+            outcome = write(requests);
         } catch (IOException e) {
             cause = offline(e);
         } catch (Throwable e) { // whatever it is: logs that stood still in silence would be worse
             cause = offline(new IOException(e.toString(), e));
         }
-        for (Turn turn : turns) {
-            end(turn, outcome, cause);
+        for (FlushRequest request : requests) {
+            complete(request, outcome, cause);
         }
     }
 
     /** One log that fails must not strand the others. */
-    private static void end(Turn turn, Outcome outcome, @Nullable LogException cause) {
+    private static void complete(FlushRequest request, Outcome outcome, @Nullable LogException cause) {
         try {
-            turn.ended(outcome, cause);
+            request.onComplete(outcome, cause);
         } catch (Throwable e) {
-            LOG.error("log {}: the completion of its journal write failed", turn.id(), e);
+            LOG.error("log {}: the completion of its journal write failed", request.id(), e);
         }
     }
 
-    private Outcome write(List<Turn> turns) throws IOException {
+    private Outcome write(List<FlushRequest> requests) throws IOException {
         List<GroupFormat.Entry> entries = new ArrayList<>();
         List<ByteBuffer> buffers = new ArrayList<>();
-        for (Turn turn : turns) {
-            for (Chunk chunk : turn.chunks()) {
+        for (FlushRequest request : requests) {
+            for (Chunk chunk : request.chunks()) {
                 ByteBuffer batch = chunk.nioBuffer();
                 int crc = BatchHeader.crc(batch, 0);
-                entries.add(new GroupFormat.Entry(turn.id(), chunk.sizeBytes(), chunk.baseOffset(), crc));
+                entries.add(new GroupFormat.Entry(request.id(), chunk.sizeBytes(), chunk.baseOffset(), crc));
                 buffers.add(batch);
             }
         }
@@ -307,8 +307,8 @@ public final class Journal {
             }
             writeInto(file, entries, batches, bytes, floor(file.firstSequence()));
             return true;
-        } catch (FlushFailed e) {
-            throw e.why;
+        } catch (JournalFlushException e) {
+            throw e.failure;
         } catch (IOException e) { // the next group does not know this one
             if (mustHaveRoom || LogException.of("journal", e).kind() != Kind.DISK_FULL) {
                 throw e;
@@ -327,7 +327,7 @@ public final class Journal {
         lastSequence++;
         ByteBuffer header = GroupFormat.header(directoryId, lastSequence, flushedSequence, floor, entries);
         for (GroupFormat.Entry entry : entries) {
-            file.noteEnd(entry);
+            file.recordEntry(entry);
         }
         ByteBuffer[] group = new ByteBuffer[batches.size() + 1];
         group[0] = header;
@@ -355,23 +355,23 @@ public final class Journal {
     }
 
     private @Nullable JournalFile fileFor(long bytes, boolean mustHaveRoom) throws IOException {
-        JournalFile now = current;
-        boolean fits = now != null
-                && now.hasRoom(
-                        bytes, Math.min(settings.fileBytes(), MIN_FILE_BYTES + now.logCount() * KEPT_BYTES_PER_LOG));
-        if (now != null && fits && (mustHaveRoom || !now.isExtra())) {
-            return now;
+        JournalFile active = current;
+        boolean fits = active != null
+                && active.hasRoom(
+                        bytes, Math.min(settings.fileBytes(), MIN_FILE_BYTES + active.logCount() * KEPT_BYTES_PER_LOG));
+        if (active != null && fits && (mustHaveRoom || !active.isExtra())) {
+            return active;
         }
-        if (now != null && (!fits || !spare.isEmpty())) {
+        if (active != null && (!fits || !spare.isEmpty())) {
             current = null; // it is full; also when there is no other one yet
-            full.add(now);
-            now = null;
+            full.add(active);
+            active = null;
             declined = 0;
         }
-        if (declined++ % DECLINED_BETWEEN_TRIES == 0 && isFreeingDue()) {
-            startFreeing();
+        if (declined++ % DECLINED_BETWEEN_RETRIES == 0 && isReclaimDue()) {
+            startReclaiming();
         }
-        if (now != null) {
+        if (active != null) {
             return null; // an extra file, for cuts only
         }
         JournalFile next = spare.peek();
@@ -411,27 +411,27 @@ public final class Journal {
     }
 
     /** At the latest, freeing begins when two files are left to write into. */
-    private boolean isFreeingDue() throws IOException {
-        return !freeing
+    private boolean isReclaimDue() throws IOException {
+        return !reclaiming
                 && !full.isEmpty()
                 && (full.size() * settings.fileBytes() >= full.getLast().logCount() * KEPT_BYTES_PER_LOG
                         || !mayGrowTo(full.size() + 3));
     }
 
-    private void startFreeing() {
-        freeing = true;
+    private void startReclaiming() {
+        reclaiming = true;
         int count = full.size();
         Map<LogId, Long> ends = new TreeMap<>(); // sorted, so that simulations are repeatable
         full.forEach(file -> file.addEndsTo(ends));
-        JournalReclaimer reclaimer = new JournalReclaimer(logs, ends, failure -> freed(count, failure));
+        JournalReclaimer reclaimer = new JournalReclaimer(logs, ends, failure -> onReclaimed(count, failure));
         // through the pool: this thread holds the lock, and a log's task may want it for a cut
-        ioPool.execute(Step.FLUSH, reclaimer::go);
+        ioPool.execute(Step.FLUSH, reclaimer::startFlushes);
     }
 
-    private void freed(int count, @Nullable Throwable failure) {
+    private void onReclaimed(int count, @Nullable Throwable failure) {
         writing.lock();
         try {
-            freeing = false;
+            reclaiming = false;
             if (failure != null) { // The batches of a failed log stay until it is reopened.
                 LOG.warn("{} cannot be reused yet: {}", full.element().path(), failure.getMessage());
                 return;
@@ -449,7 +449,7 @@ public final class Journal {
      * What the journal has of the log from {@code offset} on, the edge of a batch, is not the log's any more; durable when this returns. The log has
      * flushed its own file, or what the journal loses here would be lost with it.
      */
-    public void cut(LogId id, long offset) throws LogException {
+    public void truncate(LogId id, long offset) throws LogException {
         writing.lock();
         try {
             boolean any = false;
@@ -457,9 +457,9 @@ public final class Journal {
                 any |= file.reaches(id, offset);
             }
             if (any) {
-                writeGroup(List.of(GroupFormat.Entry.cut(id, offset)), List.of(), true);
+                writeGroup(List.of(GroupFormat.Entry.truncation(id, offset)), List.of(), true);
                 for (JournalFile file : all) {
-                    file.noteCut(id, offset);
+                    file.recordTruncation(id, offset);
                 }
             }
         } catch (IOException e) {

@@ -91,7 +91,7 @@ final class JournalFile {
     }
 
     /** Its logs may give the same offsets to other batches, so recovery must not find it. */
-    private void removePartialGroup() throws FlushFailed {
+    private void removePartialGroup() throws JournalFlushException {
         try {
             file.truncate(position);
         } catch (IOException e) {
@@ -100,7 +100,7 @@ final class JournalFile {
         force();
     }
 
-    void force() throws FlushFailed {
+    void force() throws JournalFlushException {
         try {
             file.force();
         } catch (IOException e) {
@@ -108,8 +108,8 @@ final class JournalFile {
         }
     }
 
-    private FlushFailed failed(String operation, IOException e) {
-        return new FlushFailed(
+    private JournalFlushException failed(String operation, IOException e) {
+        return new JournalFlushException(
                 new LogException(LogException.Kind.IO, path + ": " + operation + " failed: " + e.getMessage(), e));
     }
 
@@ -119,9 +119,9 @@ final class JournalFile {
     }
 
     /** A batch of the log is in this file. */
-    void noteEnd(GroupFormat.Entry entry) {
+    void recordEntry(GroupFormat.Entry entry) {
         entries++;
-        if (entry.sizeBytes() != GroupFormat.CUT) {
+        if (entry.sizeBytes() != GroupFormat.TRUNCATION) {
             ends.merge(entry.log(), entry.offset() + 1, Math::max);
         }
     }
@@ -130,7 +130,7 @@ final class JournalFile {
         return ends.getOrDefault(log, 0L) > offset;
     }
 
-    void noteCut(LogId log, long offset) {
+    void recordTruncation(LogId log, long offset) {
         ends.computeIfPresent(log, (id, end) -> Math.min(end, offset));
     }
 

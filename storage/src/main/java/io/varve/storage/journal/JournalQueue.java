@@ -4,7 +4,7 @@ package io.varve.storage.journal;
 import io.varve.storage.Chunk;
 import io.varve.storage.IoPool;
 import io.varve.storage.IoPool.Step;
-import io.varve.storage.journal.Journal.Turn;
+import io.varve.storage.journal.Journal.FlushRequest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,19 +23,19 @@ final class JournalQueue {
     private static final int GROUPS_PER_RUN = 16;
 
     private final IoPool ioPool;
-    private final Consumer<List<Turn>> commit;
-    private final ArrayDeque<Turn> waiting = new ArrayDeque<>(); // guarded by this
+    private final Consumer<List<FlushRequest>> commit;
+    private final ArrayDeque<FlushRequest> waiting = new ArrayDeque<>(); // guarded by this
     private boolean scheduled; // guarded by this
 
     /** @param commit writes a group and ends its turns; it does not throw */
-    JournalQueue(IoPool ioPool, Consumer<List<Turn>> commit) {
+    JournalQueue(IoPool ioPool, Consumer<List<FlushRequest>> commit) {
         this.ioPool = ioPool;
         this.commit = commit;
     }
 
-    void add(Turn turn) {
+    void add(FlushRequest request) {
         synchronized (this) {
-            waiting.add(turn);
+            waiting.add(request);
             if (scheduled) {
                 return;
             }
@@ -57,18 +57,18 @@ final class JournalQueue {
         ioPool.execute(Step.FLUSH, this::run);
     }
 
-    private synchronized List<Turn> next() {
-        List<Turn> turns = new ArrayList<>(waiting.size());
+    private synchronized List<FlushRequest> next() {
+        List<FlushRequest> requests = new ArrayList<>(waiting.size());
         int chunks = 0;
         long bytes = 0;
         while (!waiting.isEmpty() && chunks < MAX_GROUP_CHUNKS && bytes < MAX_GROUP_BYTES) {
-            Turn turn = waiting.remove();
-            turns.add(turn);
-            for (Chunk chunk : turn.chunks()) {
+            FlushRequest request = waiting.remove();
+            requests.add(request);
+            for (Chunk chunk : request.chunks()) {
                 chunks++;
                 bytes += chunk.sizeBytes();
             }
         }
-        return turns;
+        return requests;
     }
 }

@@ -16,59 +16,59 @@ import org.jspecify.annotations.Nullable;
  * <p><i>thread-safe</i>
  */
 final class JournalReclaimer {
-    private static final int AT_ONCE = 32;
+    private static final int MAX_IN_FLIGHT = 32;
 
     private final Logs logs;
-    private final Iterator<Map.Entry<LogId, Long>> left; // guarded by this
-    private final Consumer<@Nullable Throwable> over;
-    private int underWay; // guarded by this
-    private boolean ended; // guarded by this
+    private final Iterator<Map.Entry<LogId, Long>> remaining; // guarded by this
+    private final Consumer<@Nullable Throwable> onComplete;
+    private int inFlight; // guarded by this
+    private boolean completed; // guarded by this
     private @Nullable Throwable failure; // guarded by this; then no further log is asked
 
     /**
      * @param ends up to where each log must be flushed
      * @param over hears once why a log could not, or null
      */
-    JournalReclaimer(Logs logs, Map<LogId, Long> ends, Consumer<@Nullable Throwable> over) {
+    JournalReclaimer(Logs logs, Map<LogId, Long> ends, Consumer<@Nullable Throwable> onComplete) {
         this.logs = logs;
-        this.left = ends.entrySet().iterator();
-        this.over = over;
+        this.remaining = ends.entrySet().iterator();
+        this.onComplete = onComplete;
     }
 
     /** Asks as many logs as it may; those that end later go on with it. */
-    void go() {
+    void startFlushes() {
         for (Map.Entry<LogId, Long> next = next(); next != null; next = next()) {
             CompletableFuture<Void> flush = logs.flush(next.getKey(), next.getValue());
             if (flush.isDone()) { // no recursion: there may be thousands of them
-                flush.whenComplete((done, why) -> flushed(why));
+                flush.whenComplete((done, cause) -> flushed(cause));
             } else {
-                var unused = flush.whenComplete((done, why) -> {
-                    flushed(why);
-                    go();
+                var unused = flush.whenComplete((done, cause) -> {
+                    flushed(cause);
+                    startFlushes();
                 });
             }
         }
-        if (isOver()) {
-            over.accept(failure());
+        if (tryComplete()) {
+            onComplete.accept(failure());
         }
     }
 
     private synchronized Map.@Nullable Entry<LogId, Long> next() {
-        if (failure != null || underWay == AT_ONCE || !left.hasNext()) {
+        if (failure != null || inFlight == MAX_IN_FLIGHT || !remaining.hasNext()) {
             return null;
         }
-        underWay++;
-        return left.next();
+        inFlight++;
+        return remaining.next();
     }
 
-    private synchronized void flushed(@Nullable Throwable why) {
-        underWay--;
-        failure = failure == null ? why : failure;
+    private synchronized void flushed(@Nullable Throwable cause) {
+        inFlight--;
+        failure = failure == null ? cause : failure;
     }
 
-    private synchronized boolean isOver() {
-        boolean first = !ended && underWay == 0 && (failure != null || !left.hasNext());
-        ended |= first;
+    private synchronized boolean tryComplete() {
+        boolean first = !completed && inFlight == 0 && (failure != null || !remaining.hasNext());
+        completed |= first;
         return first;
     }
 

@@ -49,7 +49,7 @@ final class JournalScan {
     private final FileStore files;
     private final UUID directoryId;
     private final TreeMap<Long, Group> groups = new TreeMap<>();
-    private final Map<LogId, List<JournaledBatch>> pieces = new TreeMap<>();
+    private final Map<LogId, List<JournaledBatch>> batches = new TreeMap<>();
     private boolean damaged;
 
     JournalScan(FileStore files, UUID directoryId) {
@@ -87,7 +87,7 @@ final class JournalScan {
 
     /** Of one log, in the order of their offsets. */
     List<JournaledBatch> of(LogId id) {
-        return pieces.getOrDefault(id, List.of());
+        return batches.getOrDefault(id, List.of());
     }
 
     /** Whether a group is missing that was needed: nobody knows whose flushes it held. */
@@ -134,9 +134,9 @@ final class JournalScan {
         long at = group.position() + group.header().capacity();
         for (int i = 0; i < group.count(); i++) {
             GroupFormat.Entry entry = GroupFormat.entry(group.header(), i);
-            List<JournaledBatch> all = pieces.computeIfAbsent(entry.log(), id -> new ArrayList<>());
-            if (entry.sizeBytes() == GroupFormat.CUT) {
-                all.removeIf(piece -> piece.baseOffset() >= entry.offset());
+            List<JournaledBatch> all = batches.computeIfAbsent(entry.log(), id -> new ArrayList<>());
+            if (entry.sizeBytes() == GroupFormat.TRUNCATION) {
+                all.removeIf(batch -> batch.baseOffset() >= entry.offset());
             } else {
                 all.add(new JournaledBatch(entry.offset(), group.file(), at, entry.sizeBytes(), entry.crc(), proven));
                 at += entry.sizeBytes();

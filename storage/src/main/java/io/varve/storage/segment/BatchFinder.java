@@ -19,41 +19,41 @@ import org.slf4j.LoggerFactory;
 final class BatchFinder {
     private static final Logger LOG = LoggerFactory.getLogger(BatchFinder.class);
     /** Readers that each go on where they stopped, and are remembered. */
-    private static final int STOPS = 16;
+    private static final int CACHED_POSITIONS = 16;
 
-    private record Stop(Segment segment, long offset, long position) {}
+    private record ReadPosition(Segment segment, long offset, long position) {}
 
     private final LogState state;
     /** Where readers take what makes no sense to them. */
-    private final DamageVerifier suspicions;
+    private final DamageVerifier verifier;
     /** Made by the first reader; most logs have none. Two who are the first at once may make one each: then one of them is not remembered. */
-    private volatile @Nullable AtomicReferenceArray<Stop> stops; // volatile: any reader
+    private volatile @Nullable AtomicReferenceArray<ReadPosition> readPositions; // volatile: any reader
 
-    BatchFinder(LogState state, DamageVerifier suspicions) {
+    BatchFinder(LogState state, DamageVerifier verifier) {
         this.state = state;
-        this.suspicions = suspicions;
+        this.verifier = verifier;
     }
 
     /** A reader stopped before {@code offset}, which begins at {@code position}. */
     void remember(Segment segment, long offset, long position) {
-        AtomicReferenceArray<Stop> known = stops;
+        AtomicReferenceArray<ReadPosition> known = readPositions;
         if (known == null) {
-            known = new AtomicReferenceArray<>(STOPS);
-            stops = known;
+            known = new AtomicReferenceArray<>(CACHED_POSITIONS);
+            readPositions = known;
         }
-        known.set(slot(offset), new Stop(segment, offset, position));
+        known.set(slot(offset), new ReadPosition(segment, offset, position));
     }
 
     private static int slot(long offset) {
-        return (int) (offset & (STOPS - 1));
+        return (int) (offset & (CACHED_POSITIONS - 1));
     }
 
     /** A walk whose loaded header is the batch that holds {@code offset}, which must lie in the segment. */
     HeaderWalk find(Segment segment, StoreFile file, long offset) throws IOException {
-        AtomicReferenceArray<Stop> known = stops;
-        Stop stop = known == null ? null : known.get(slot(offset));
-        if (stop != null && stop.offset == offset && stop.segment == segment) {
-            HeaderWalk walk = new HeaderWalk(file, stop.position, segment.sizeBytes(), offset);
+        AtomicReferenceArray<ReadPosition> known = readPositions;
+        ReadPosition cached = known == null ? null : known.get(slot(offset));
+        if (cached != null && cached.offset == offset && cached.segment == segment) {
+            HeaderWalk walk = new HeaderWalk(file, cached.position, segment.sizeBytes(), offset);
             if (walk.next()) {
                 return walk;
             }
@@ -76,7 +76,7 @@ final class BatchFinder {
     }
 
     LogException damaged(Segment segment, long offset, long position, String why) {
-        suspicions.raise(offset);
+        verifier.suspect(offset);
         return state.health.exception(new Damage(offset, segment.path() + " at byte " + position + ": " + why));
     }
 
@@ -124,7 +124,7 @@ final class BatchFinder {
         if (findNewestTimestamp(segment, file)) {
             rebuild(segment, file, true);
         } else {
-            segment.settleForNewestTimestamp();
+            segment.acceptPartialNewestTimestamp();
         }
     }
 
@@ -152,7 +152,7 @@ final class BatchFinder {
         try {
             List<Segment> sealed = state.segments().sealed();
             if (!sealed.contains(segment)) { // also one that was compacted: the files are those of another
-                segment.index().distrust();
+                segment.index().invalidate();
                 return;
             }
             if (!newestIsKnown) {
@@ -165,7 +165,7 @@ final class BatchFinder {
             }
         } catch (IOException e) { // a full disk, perhaps: the walk from the start answers, too
             LOG.warn("{}: could not build its index: {}", segment, e.toString());
-            segment.index().distrust();
+            segment.index().invalidate();
         } finally {
             segment.index().endRebuild();
         }

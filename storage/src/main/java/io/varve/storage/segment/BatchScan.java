@@ -59,7 +59,7 @@ final class BatchScan implements AutoCloseable {
                 load(remaining);
             }
         }
-        problem = BatchVerdict.problem(buffer, at(), available(), maxBatchBytes, offset, chain);
+        problem = BatchVerifier.problem(buffer, at(), available(), maxBatchBytes, offset, chain);
         sizeBytes = problem == null ? BatchHeader.sizeInBytes(buffer, at()) : 0;
         return problem == null;
     }

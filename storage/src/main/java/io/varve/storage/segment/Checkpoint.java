@@ -15,10 +15,10 @@ public record Checkpoint(long highWatermark, long recoveryPoint, long logStartOf
     /** Of a log that no checkpoint has seen. */
     public static final Checkpoint NONE = new Checkpoint(0, 0, 0);
 
-    private static final long NOTHING_IS_LEFT = -1;
+    private static final long RESET_IN_PROGRESS = -1;
 
     static Checkpoint ofReset(long toOffset) {
-        return new Checkpoint(toOffset, NOTHING_IS_LEFT, toOffset);
+        return new Checkpoint(toOffset, RESET_IN_PROGRESS, toOffset);
     }
 
     boolean isReset() {

@@ -38,20 +38,20 @@ final class ColdReads {
     }
 
     /** Some reading of one segment: of the one that was asked for, or of what compaction has put in its place. */
-    interface Reading<T> {
+    interface SegmentRead<T> {
         T read(Segment segment, StoreFile file) throws IOException;
     }
 
     ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator, ReadCache cache)
             throws LogException {
         for (int attempt = 1; ; attempt++) {
-            int cuts = state.offsets.cuts();
+            int truncationStamp = state.offsets.truncationStamp();
             try {
                 return readOnce(offset, maxBytes, endOffsetExclusive, allocator, cache);
             } catch (LogException e) {
-                boolean overtaken = state.offsets.cuts() != cuts || (cuts & 1) == 1;
-                boolean mayPass = e.kind() == Kind.DAMAGED || e.kind() == Kind.IO;
-                if (!mayPass || !overtaken || attempt == ATTEMPTS) {
+                boolean racedWithTruncation = state.offsets.truncationStamp() != truncationStamp || (truncationStamp & 1) == 1;
+                boolean mayBeTransient = e.kind() == Kind.DAMAGED || e.kind() == Kind.IO;
+                if (!mayBeTransient || !racedWithTruncation || attempt == ATTEMPTS) {
                     throw e;
                 }
             }
@@ -61,8 +61,8 @@ final class ColdReads {
     private ByteBuf readOnce(
             long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator, ReadCache cache)
             throws LogException {
-        state.health.requireServed();
-        int cuts = state.offsets.cuts();
+        state.health.requireReadable();
+        int truncationStamp = state.offsets.truncationStamp();
         long written = state.offsets.writtenEnd(); // before the segments: they are published first
         long end = Math.min(endOffsetExclusive, written);
         if (offset < state.offsets.start() || offset > written) {
@@ -74,11 +74,11 @@ final class ColdReads {
         if (offset >= end) {
             return Unpooled.EMPTY_BUFFER;
         }
-        return in(segmentOf(offset), (segment, file) -> {
-            if (cache.budgetBytes() == 0 || (cuts & 1) == 1) {
+        return withSegment(segmentOf(offset), (segment, file) -> {
+            if (cache.budgetBytes() == 0 || (truncationStamp & 1) == 1) {
                 return batches(segment, file, finder.find(segment, file, offset), maxBytes, end, allocator);
             }
-            var source = new ReadSharing.Source(segment, cuts);
+            var source = new ReadSharing.Source(segment, truncationStamp);
             sharing.begin(offset);
             try {
                 ByteBuf cached = cache.read(source, offset, maxBytes, end, allocator);
@@ -119,7 +119,7 @@ final class ColdReads {
                 if (at > 0 && size > read - at) {
                     break; // the rest of it did not fit, or its length is wrong: the next read tells
                 }
-                String problem = BatchVerdict.problem(bytes, at, read - at, Integer.MAX_VALUE, offset, chain);
+                String problem = BatchVerifier.problem(bytes, at, read - at, Integer.MAX_VALUE, offset, chain);
                 if (problem != null) {
                     throw finder.damaged(segment, offset, position + at, problem);
                 }
@@ -154,13 +154,13 @@ final class ColdReads {
 
     /** Shows every batch header that ends above {@code fromOffset}, and at or below {@code endOffset}. */
     void replay(long fromOffset, long endOffset, BatchVisitor visitor) throws LogException {
-        state.health.requireServed();
+        state.health.requireReadable();
         long written = state.offsets.writtenEnd();
         long end = Math.min(endOffset, written);
         long next = Math.max(fromOffset, state.offsets.start());
         while (next < end) {
             long from = next;
-            next = briefly(segmentOf(from), (segment, file) -> {
+            next = withSegmentTransient(segmentOf(from), (segment, file) -> {
                 HeaderWalk walk = finder.find(segment, file, from);
                 while (walk.offset() < end && walk.next()) {
                     if (walk.nextOffset() > written) { // else what comes after it would be passed over in silence
@@ -191,38 +191,38 @@ final class ColdReads {
     /** Returns the whole batch at which the walk stands, from index 0. It must be as small as a marker. */
     ByteBuffer checkedMarker(Segment segment, HeaderWalk walk) throws IOException {
         ByteBuffer batch = walk.smallBatch();
-        String problem = BatchVerdict.problem(batch, 0, batch.limit(), Integer.MAX_VALUE, walk.offset(), state.chain());
+        String problem = BatchVerifier.problem(batch, 0, batch.limit(), Integer.MAX_VALUE, walk.offset(), state.chain());
         if (problem != null) {
             throw finder.damaged(segment, walk.offset(), walk.position(), problem);
         }
         return batch;
     }
 
-    <T> T in(Segment segment, Reading<T> reading) throws LogException {
-        return in(segment, true, reading);
+    <T> T withSegment(Segment segment, SegmentRead<T> reading) throws LogException {
+        return withSegment(segment, true, reading);
     }
 
     /** Leaves a file closed that nobody else has read lately. */
-    <T> T briefly(Segment segment, Reading<T> reading) throws LogException {
-        return in(segment, false, reading);
+    <T> T withSegmentTransient(Segment segment, SegmentRead<T> reading) throws LogException {
+        return withSegment(segment, false, reading);
     }
 
-    private <T> T in(Segment segment, boolean lasting, Reading<T> reading) throws LogException {
+    private <T> T withSegment(Segment segment, boolean keepOpen, SegmentRead<T> reading) throws LogException {
         try {
-            for (Segment now = newest(segment); ; now = newest(now)) {
+            for (Segment current = newest(segment); ; current = newest(current)) {
                 StoreFile file;
                 try {
-                    file = lasting ? now.acquire() : now.acquireBriefly();
-                } catch (LogException gone) {
-                    if (now.successor() != null) {
+                    file = keepOpen ? current.acquire() : current.acquireTransient();
+                } catch (LogException deleted) {
+                    if (current.successor() != null) {
                         continue; // compacted in this moment
                     }
-                    throw gone;
+                    throw deleted;
                 }
                 try {
-                    return reading.read(now, file);
+                    return reading.read(current, file);
                 } finally {
-                    now.release();
+                    current.release();
                 }
             }
         } catch (IOException e) {
@@ -231,11 +231,11 @@ final class ColdReads {
     }
 
     private static Segment newest(Segment segment) {
-        Segment now = segment;
-        for (Segment next = now.successor(); next != null; next = now.successor()) {
-            now = next;
+        Segment current = segment;
+        for (Segment next = current.successor(); next != null; next = current.successor()) {
+            current = next;
         }
-        return now;
+        return current;
     }
 
     Segment segmentOf(long offset) throws LogException {

@@ -51,7 +51,7 @@ final class CompactionFile {
         }
         Optional<ByteBuffer> content = SmallFile.read(files, path, MAGIC);
         if (content.isPresent()) {
-            mark = CompactionMark.of(content.get()).cutAt(state.offsets.writtenEnd());
+            mark = CompactionMark.of(content.get()).truncatedTo(state.offsets.writtenEnd());
         } else {
             mark = CompactionMark.NONE.withHorizon(state.offsets.writtenEnd());
             LOG.warn(
@@ -66,34 +66,34 @@ final class CompactionFile {
     /** Tombstones below {@code horizon} may be missing. Durable before anybody reads a log that lacks them. */
     synchronized void raiseHorizon(long horizon) throws IOException {
         if (horizon > mark.tombstoneHorizon()) {
-            keep(mark.withHorizon(horizon));
+            store(mark.withHorizon(horizon));
         }
     }
 
     /** Returns false, and notes nothing, if the log was cut or began anew since there were {@code cuts}: what the pass found out is not true any more. */
-    synchronized boolean passed(int cuts, CompactionMark.Pass pass, long firstTombstone, long retentionMillis)
+    synchronized boolean recordPass(int truncationStamp, CompactionMark.Pass pass, long firstTombstone, long retentionMillis)
             throws IOException {
-        if (cuts != state.offsets.cuts()) {
+        if (truncationStamp != state.offsets.truncationStamp()) {
             return false;
         }
-        keep(mark.after(pass, firstTombstone, retentionMillis));
+        store(mark.after(pass, firstTombstone, retentionMillis));
         return true;
     }
 
     /** Before the log is cut there: recovery, too, must not take what comes then for compacted. */
-    synchronized void cutAt(long endOffset) throws IOException {
-        CompactionMark cut = mark.cutAt(endOffset);
-        if (cut != mark) {
-            keep(cut);
+    synchronized void truncateTo(long endOffset) throws IOException {
+        CompactionMark truncated = mark.truncatedTo(endOffset);
+        if (truncated != mark) {
+            store(truncated);
         }
     }
 
     /** The log begins anew, and its files are gone. */
-    synchronized void forget() {
+    synchronized void clear() {
         mark = CompactionMark.NONE;
     }
 
-    private void keep(CompactionMark next) throws IOException {
+    private void store(CompactionMark next) throws IOException {
         SmallFile.replace(state.home.files(), path(), MAGIC, next.bytes());
         mark = next;
     }

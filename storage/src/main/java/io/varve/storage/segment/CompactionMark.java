@@ -19,7 +19,7 @@ record CompactionMark(long compactedTo, long tombstoneHorizon, long firstTombsto
 
     static final CompactionMark NONE = new CompactionMark(0, 0, NONE_LEFT, List.of());
 
-    private static final int MOST_PASSES = 16;
+    private static final int MAX_PASSES = 16;
     /** Passes closer to each other than this part of the retention count as the later one. */
     private static final int PASSES_PER_RETENTION = 8;
 
@@ -31,7 +31,7 @@ record CompactionMark(long compactedTo, long tombstoneHorizon, long firstTombsto
     }
 
     /** Whether a tombstone at {@code offset} has had its time. */
-    boolean mayGo(long offset, long nowMillis, long retentionMillis) {
+    boolean isTombstoneExpired(long offset, long nowMillis, long retentionMillis) {
         for (Pass pass : passes) {
             if (pass.endOffset > offset && nowMillis - pass.atMillis >= retentionMillis) {
                 return true;
@@ -41,8 +41,8 @@ record CompactionMark(long compactedTo, long tombstoneHorizon, long firstTombsto
     }
 
     /** Whether there is a tombstone that has had its time. */
-    boolean anyMayGo(long nowMillis, long retentionMillis) {
-        return firstTombstone != NONE_LEFT && mayGo(firstTombstone, nowMillis, retentionMillis);
+    boolean hasExpiredTombstone(long nowMillis, long retentionMillis) {
+        return firstTombstone != NONE_LEFT && isTombstoneExpired(firstTombstone, nowMillis, retentionMillis);
     }
 
     CompactionMark withHorizon(long horizon) {
@@ -58,7 +58,7 @@ record CompactionMark(long compactedTo, long tombstoneHorizon, long firstTombsto
         int size = next.size();
         boolean close = size > 1
                 && next.get(size - 1).atMillis - next.get(size - 2).atMillis < retentionMillis / PASSES_PER_RETENTION;
-        if (close || size == MOST_PASSES) {
+        if (close || size == MAX_PASSES) {
             next.remove(size - 1);
         }
         next.add(done);
@@ -71,15 +71,15 @@ record CompactionMark(long compactedTo, long tombstoneHorizon, long firstTombsto
     }
 
     /** Of a log that was cut: what comes there is new. */
-    CompactionMark cutAt(long endOffset) {
+    CompactionMark truncatedTo(long endOffset) {
         if (compactedTo <= endOffset) {
             return this;
         }
-        List<Pass> cut = new ArrayList<>();
+        List<Pass> truncated = new ArrayList<>();
         for (Pass pass : passes) {
-            cut.add(new Pass(Math.min(pass.endOffset, endOffset), pass.atMillis));
+            truncated.add(new Pass(Math.min(pass.endOffset, endOffset), pass.atMillis));
         }
-        return new CompactionMark(endOffset, tombstoneHorizon, firstTombstone, cut);
+        return new CompactionMark(endOffset, tombstoneHorizon, firstTombstone, truncated);
     }
 
     ByteBuffer bytes() {

@@ -32,7 +32,7 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
                 continue;
             }
             try {
-                reads.briefly(segment, (now, file) -> {
+                reads.withSegmentTransient(segment, (now, file) -> {
                     reads.finder().verifyTimes(now, file);
                     return Boolean.TRUE;
                 });
@@ -72,7 +72,7 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
         boolean due = dirtyEnough
                 || overdue
                 || now >= state.markersDueMillis
-                || mark.anyMayGo(now, settings.deleteRetentionMillis());
+                || mark.hasExpiredTombstone(now, settings.deleteRetentionMillis());
         if (clean.isEmpty() || !due) {
             return Optional.empty();
         }

@@ -24,7 +24,7 @@ final class DamageVerifier {
     private final LogState state;
     private final LogWriter writer;
     private final ColdReads reads;
-    private final AtomicBoolean looking = new AtomicBoolean();
+    private final AtomicBoolean checking = new AtomicBoolean();
 
     DamageVerifier(LogState state, LogWriter writer, ColdReads reads) {
         this.state = state;
@@ -33,38 +33,38 @@ final class DamageVerifier {
     }
 
     /** A reader could not make sense of what holds {@code offset}. One look at a time: what is wrong elsewhere too is found again. */
-    void raise(long offset) {
-        if (!state.health.isServed() || !looking.compareAndSet(false, true)) {
+    void suspect(long offset) {
+        if (!state.health.isReadable() || !checking.compareAndSet(false, true)) {
             return;
         }
         var unused = writer.submitAction(Step.CHANGE, () -> {
             try {
-                look(offset);
+                verify(offset);
             } finally {
-                looking.set(false);
+                checking.set(false);
             }
         });
     }
 
-    private void look(long offset) {
-        if (!state.health.isServed() || offset < state.offsets.start() || offset >= state.offsets.writtenEnd()) {
+    private void verify(long offset) {
+        if (!state.health.isReadable() || offset < state.offsets.start() || offset >= state.offsets.writtenEnd()) {
             return;
         }
         try {
-            reads.in(reads.segmentOf(offset), (segment, file) -> wrongAt(segment, file, offset))
+            reads.withSegment(reads.segmentOf(offset), (segment, file) -> damageAt(segment, file, offset))
                     .ifPresent(this::found);
         } catch (LogException e) { // a disk that cannot be read now says nothing about what is on it
             LOG.warn("log {}: could not check offset {} again for damage: {}", state.id, offset, e.getMessage());
         }
     }
 
-    private void found(Damage certain) {
-        LOG.error("log {}: damaged at offset {}: {}", state.id, certain.offset(), certain.detail());
-        state.health.found(certain);
-        writer.tell(listener -> listener.onDamageFound(certain));
+    private void found(Damage confirmed) {
+        LOG.error("log {}: damaged at offset {}: {}", state.id, confirmed.offset(), confirmed.detail());
+        state.health.found(confirmed);
+        writer.notifyListener(listener -> listener.onDamageFound(confirmed));
     }
 
-    private Optional<Damage> wrongAt(Segment segment, StoreFile file, long offset) throws IOException {
+    private Optional<Damage> damageAt(Segment segment, StoreFile file, long offset) throws IOException {
         HeaderWalk walk;
         try {
             walk = reads.finder().find(segment, file, offset);

@@ -32,7 +32,7 @@ public final class EpochChain {
 
     /** Adds a link. Links that begin at its start or above have no record and go. */
     public EpochChain with(EpochEntry next) {
-        EpochChain kept = cutAt(next.startOffset());
+        EpochChain kept = truncatedTo(next.startOffset());
         if (next.leaderEpoch() <= kept.lastEpoch()) {
             throw new IllegalArgumentException("epoch " + next.leaderEpoch() + " starting at offset "
                     + next.startOffset() + " cannot follow " + kept);
@@ -43,7 +43,7 @@ public final class EpochChain {
     }
 
     /** Without the links that begin at {@code endOffset} or above (also when that is the log's end, or an epoch without records would stay). */
-    public EpochChain cutAt(long endOffset) {
+    public EpochChain truncatedTo(long endOffset) {
         int keep = entries.size();
         while (keep > 0 && entries.get(keep - 1).startOffset() >= endOffset) {
             keep--;
@@ -56,7 +56,7 @@ public final class EpochChain {
     }
 
     /** Whether this chain says that epoch wrote the whole of [baseOffset, endOffset). */
-    boolean agrees(long baseOffset, long endOffset, int leaderEpoch) {
+    boolean matches(long baseOffset, long endOffset, int leaderEpoch) {
         return epochAt(baseOffset) == leaderEpoch && epochAt(endOffset - 1) == leaderEpoch;
     }
 

@@ -22,7 +22,7 @@ final class GroupRewrite implements AutoCloseable {
     record Rules(
             KeyMap latest,
             long endOffset,
-            ProducerEnds producers,
+            LastProducerBatches producers,
             TransactionOutcomes outcomes,
             MarkerExpiry markers,
             CompactionMark mark,
@@ -34,7 +34,7 @@ final class GroupRewrite implements AutoCloseable {
     private final Rules rules;
     private final KeyHash hash = new KeyHash();
     private final Path path;
-    private final BatchRun run;
+    private final BatchCursor cursor;
     private final CompactedWriter writer;
     private boolean markersChanged;
     private long removed;
@@ -47,19 +47,19 @@ final class GroupRewrite implements AutoCloseable {
         this.group = group;
         this.rules = rules;
         path = state.directory.resolve(SegmentNames.of(group.get(0).baseOffset(), SegmentNames.COMPACTING));
-        run = new BatchRun(state, group);
+        cursor = new BatchCursor(state, group);
         writer = new CompactedWriter(state.home.files(), path);
     }
 
     /** Rewrites until about {@code maxBytes} were read and written; returns how many were. */
-    long go(long maxBytes) throws IOException {
+    long advance(long maxBytes) throws IOException {
         long before = writer.sizeBytes();
-        long read = run.go(maxBytes / 2 + 1, this::rewrite);
+        long read = cursor.advance(maxBytes / 2 + 1, this::rewrite);
         return read + writer.sizeBytes() - before;
     }
 
     boolean isAtEnd() {
-        return run.isAtEnd();
+        return cursor.isAtEnd();
     }
 
     private boolean rewrite(ByteBuffer batch, int at) throws IOException {
@@ -116,13 +116,13 @@ final class GroupRewrite implements AutoCloseable {
             return BatchFilter.withoutRecords(batch, at);
         }
         try {
-            return BatchFilter.thin(batch, at, LogCompaction.MAX_DECOMPRESSED_BYTES, this::keeps);
+            return BatchFilter.thin(batch, at, LogCompaction.MAX_DECOMPRESSED_BYTES, this::retains);
         } catch (InvalidBatchException unreadable) { // nobody can read its records, so nobody misses the others
             return null;
         }
     }
 
-    private boolean keeps(KeyCursor record) {
+    private boolean retains(KeyCursor record) {
         long offset = record.offset();
         if (offset >= rules.endOffset) {
             return true;
@@ -133,12 +133,12 @@ final class GroupRewrite implements AutoCloseable {
         }
         hash.of(record.memory(), record.keyAt(), record.keyLength());
         boolean superseded = rules.latest.get(hash) > offset;
-        boolean done =
-                !superseded && record.isTombstone() && rules.mark.mayGo(offset, rules.nowMillis, rules.retention);
-        if (done) {
+        boolean expired =
+                !superseded && record.isTombstone() && rules.mark.isTombstoneExpired(offset, rules.nowMillis, rules.retention);
+        if (expired) {
             removedTombstonesEnd = Math.max(removedTombstonesEnd, offset + 1);
         }
-        if (superseded || done) {
+        if (superseded || expired) {
             removed++;
             return false;
         }

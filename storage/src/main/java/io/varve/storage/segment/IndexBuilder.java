@@ -38,12 +38,12 @@ final class IndexBuilder {
         return newestTimestamp;
     }
 
-    void see(long offset, long position, ByteBuffer batch, int at) {
-        see(offset, position, BatchTimes.newestOfStored(batch, at));
+    void addBatch(long offset, long position, ByteBuffer batch, int at) {
+        addBatch(offset, position, BatchTimes.newestOfStored(batch, at));
     }
 
     /** The next batch. A full disk costs index entries, never the log. */
-    void see(long offset, long position, long maxTimestamp) {
+    void addBatch(long offset, long position, long maxTimestamp) {
         if (position > lastEntryPosition && position - lastEntryPosition >= intervalBytes) {
             lastEntryPosition = position;
             try {
@@ -59,7 +59,7 @@ final class IndexBuilder {
     HeaderWalk walkAll(StoreFile file, long sizeBytes) throws IOException {
         segment.index().reset();
         HeaderWalk walk = new HeaderWalk(file, 0, sizeBytes, segment.baseOffset());
-        go(walk, Long.MAX_VALUE);
+        indexUntil(walk, Long.MAX_VALUE);
         return walk;
     }
 
@@ -74,13 +74,13 @@ final class IndexBuilder {
         }
         lastEntryPosition = start.position();
         newestTimestamp = start.newestBefore();
-        go(walk, offset);
+        indexUntil(walk, offset);
         return walk;
     }
 
-    private void go(HeaderWalk walk, long untilOffset) throws IOException {
+    private void indexUntil(HeaderWalk walk, long untilOffset) throws IOException {
         while (walk.offset() < untilOffset && walk.next() && walk.nextOffset() <= untilOffset) {
-            see(walk.offset(), walk.position(), walk.newestTimestamp());
+            addBatch(walk.offset(), walk.position(), walk.newestTimestamp());
             walk.step();
         }
     }

@@ -125,7 +125,7 @@ final class IndexFile {
     }
 
     /** Cuts the file to its first {@code count} entries, durably: an old entry must not come back behind new ones. */
-    void cut(int count) throws IOException {
+    void truncate(int count) throws IOException {
         if (!files.exists(path())) {
             return;
         }

@@ -17,13 +17,13 @@ final class KeyMap {
     // per slot: the hash's halves, both 0 when it is free, and the offset
     private final long[] slots;
     private final int capacity;
-    private final long mostKeys;
+    private final long maxKeys;
     private long keys;
 
     KeyMap(long bytes) {
         capacity = (int) Math.min(bytes / SLOT_BYTES, Integer.MAX_VALUE / SLOT_LONGS - 1);
         slots = new long[capacity * SLOT_LONGS];
-        mostKeys = Math.min(bytes / CompactionRequest.BYTES_PER_KEY, capacity - 1L);
+        maxKeys = Math.min(bytes / CompactionRequest.BYTES_PER_KEY, capacity - 1L);
     }
 
     long keys() {
@@ -34,7 +34,7 @@ final class KeyMap {
     boolean put(KeyHash hash, long offset) {
         int at = find(hash);
         if (isFree(at)) {
-            if (keys == mostKeys) {
+            if (keys == maxKeys) {
                 return false;
             }
             keys++;

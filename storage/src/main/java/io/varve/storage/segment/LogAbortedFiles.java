@@ -34,7 +34,7 @@ final class LogAbortedFiles implements AbortedFiles {
     public void write(long startOffset, long endOffset, List<AbortedRange> ranges) throws LogException {
         ByteBuffer bytes = AbortedFileFormat.encode(startOffset, endOffset, ranges);
         try {
-            producers.alone(() -> SmallFile.replaceRaw(files, path(endOffset), bytes)); // P35
+            producers.withLock(() -> SmallFile.replaceRaw(files, path(endOffset), bytes)); // P35
         } catch (IOException e) {
             throw failed("writing", e);
         }
@@ -79,7 +79,7 @@ final class LogAbortedFiles implements AbortedFiles {
 
     /** Deletes the files whose markers are all below a log start offset that survives a power loss. */
     void deleteBelowStart() throws IOException {
-        producers.alone(() -> {
+        producers.withLock(() -> {
             for (long endOffset : endOffsets()) {
                 if (endOffset <= Math.min(state.offsets.start(), state.offsets.durableStart())) {
                     delete(endOffset);
@@ -91,7 +91,7 @@ final class LogAbortedFiles implements AbortedFiles {
     /** Deletes the damaged files, which are then rebuilt like missing ones. */
     void deleteDamaged() throws IOException {
         for (long endOffset : endOffsets()) {
-            producers.alone(() -> {
+            producers.withLock(() -> {
                 if (files.exists(path(endOffset)) && !isIntact(endOffset)) {
                     LOG.warn(
                             "log {}: deleting the damaged file {}; it can be rebuilt from the log",

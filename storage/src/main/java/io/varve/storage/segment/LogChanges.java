@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LogChanges {
     private static final Logger LOG = LoggerFactory.getLogger(LogChanges.class);
-    private static final Queue<Segment> NOTHING_GONE = new ArrayDeque<>(0); // nobody adds to it
+    private static final Queue<Segment> NO_PENDING_DELETES = new ArrayDeque<>(0); // nobody adds to it
 
     private final LogState state;
     private final LogWriter writer;
@@ -29,7 +29,7 @@ final class LogChanges {
     private final ProducerSnapshots producers;
     private final FileStore files;
     /** Segments below the start whose files are not deleted yet. */
-    private volatile Queue<Segment> gone = NOTHING_GONE; // volatile: made by the I/O task, read by who deletes
+    private volatile Queue<Segment> pendingDeletes = NO_PENDING_DELETES; // volatile: made by the I/O task, read by who deletes
 
     LogChanges(LogState state, LogWriter writer, ColdReads reads, ProducerSnapshots producers) {
         this.state = state;
@@ -49,7 +49,7 @@ final class LogChanges {
         long written = state.offsets.writtenEnd();
         long start = state.offsets.start();
         if (offset >= written) {
-            forgetEpochsFrom(written); // also when nothing is cut: one without records may begin there
+            removeEpochsFrom(written); // also when nothing is cut: one without records may begin there
             return written;
         }
         if (offset < start) {
@@ -61,18 +61,18 @@ final class LogChanges {
         Segments before = state.segments();
         int index = before.floorIndex(offset);
         Segment segment = before.all().get(index);
-        HeaderWalk at = reads.in(segment, (s, file) -> reads.finder().find(s, file, offset));
+        HeaderWalk at = reads.withSegment(segment, (s, file) -> reads.finder().find(s, file, offset));
         long end = Math.max(at.offset(), start);
         LOG.info("log {}: truncated to {}; the log end offset was {}", state.id, end, written);
         // a batch that reaches below the log's start cannot stay without its end, nor the log end below its start
         int keep = at.offset() < end ? 0 : index + 1;
-        forgetJournaled(at.offset());
-        state.offsets.cutBegins(at.offset(), end);
+        truncateJournal(at.offset());
+        state.offsets.beginTruncation(at.offset(), end);
         try {
             writer.closeActive();
-            state.compaction.cutAt(end);
+            state.compaction.truncateTo(end);
             if (keep == 0) {
-                removeGone(); // nothing would be left that tells recovery that they lie below the start
+                deletePending(); // nothing would be left that tells recovery that they lie below the start
             }
             state.publish(before.first(keep));
             for (int i = before.all().size() - 1; i >= keep; i--) {
@@ -80,15 +80,15 @@ final class LogChanges {
                 files.forceDirectory(state.directory); // or an older one could go and a newer one come back
             }
             if (keep > 0) {
-                cut(segment, at);
+                truncate(segment, at);
             }
             state.offsets.flushed(end);
             producers.deleteAbove(end);
-            state.cutEpochs(end);
+            state.truncateEpochs(end);
         } catch (IOException e) {
             throw writer.offline("truncation to " + offset, e);
         } finally {
-            state.offsets.cutEnds();
+            state.offsets.endTruncation();
         }
         return end;
     }
@@ -104,26 +104,26 @@ final class LogChanges {
      * What the journal has from {@code offset} on must not come back after a power loss. The log's own files have it first: if what follows fails, the
      * log stays as it was, and nothing that it reported as flushed may be missing.
      */
-    void forgetJournaled(long offset) throws IOException {
+    void truncateJournal(long offset) throws IOException {
         if (state.offsets.segmentFlushedEnd() < state.offsets.flushedEnd()) {
             writer.flushOrFail();
         }
-        state.home.journal().cut(state.id, offset);
+        state.home.journal().truncate(state.id, offset);
     }
 
-    private void cut(Segment segment, HeaderWalk at) throws IOException {
+    private void truncate(Segment segment, HeaderWalk at) throws IOException {
         SegmentWriter last = SegmentWriter.resume(state, segment);
         try {
-            last.cut(at.offset(), at.position());
+            last.truncate(at.offset(), at.position());
         } finally {
             last.close();
         }
     }
 
     /** The file of epochs takes nothing more after a failed flush (P36): if that went on, every cut of every log here would fail for ever. */
-    private void forgetEpochsFrom(long end) throws IOException {
+    private void removeEpochsFrom(long end) throws IOException {
         try {
-            state.cutEpochs(end);
+            state.truncateEpochs(end);
         } catch (IOException e) {
             String doing = "removing leader epochs from offset " + end;
             LogException cause = LogException.of("log " + state.id + ": " + doing, e);
@@ -155,9 +155,9 @@ final class LogChanges {
                 offset,
                 state.offsets.start(),
                 state.offsets.writtenEnd());
-        forgetJournaled(0);
+        truncateJournal(0);
         try {
-            state.offsets.resetBegins(offset);
+            state.offsets.beginReset(offset);
         } catch (LogException e) {
             throw e.kind() == Kind.DISK_FULL ? e : writer.offline("reset to " + offset, e);
         }
@@ -168,18 +168,18 @@ final class LogChanges {
             for (Segment segment : before.all()) {
                 segment.retire();
             }
-            producers.alone(() -> state.home.filesGone(state.id));
-            state.compaction.forget();
-            state.cutEpochs(0);
+            producers.withLock(() -> state.home.deleteFiles(state.id));
+            state.compaction.clear();
+            state.truncateEpochs(0);
         } catch (IOException e) {
             throw writer.offline("reset to " + offset, e);
         } finally {
-            state.offsets.cutEnds();
+            state.offsets.endTruncation();
         }
         try {
-            state.offsets.resetEnds();
+            state.offsets.completeReset();
         } catch (IOException e) {
-            writer.failing("reset to " + offset, e); // the mark stays, so that reopening finishes it
+            writer.failAndThrow("reset to " + offset, e); // the mark stays, so that reopening finishes it
         }
         return offset;
     }
@@ -193,7 +193,7 @@ final class LogChanges {
             if (start > state.offsets.segmentFlushedEnd()) {
                 writer.flushOrFail(); // I10
             }
-            state.offsets.startMoved(start);
+            state.offsets.setStart(start);
         }
         Segment last = state.segments().last();
         if (last != null && last.sizeBytes() > 0 && last.endOffset() <= start) {
@@ -209,30 +209,30 @@ final class LogChanges {
             state.offsets.checkpointStart();
         }
         if (count > 0) {
-            if (gone == NOTHING_GONE) {
-                gone = new ConcurrentLinkedQueue<>();
+            if (pendingDeletes == NO_PENDING_DELETES) {
+                pendingDeletes = new ConcurrentLinkedQueue<>();
             }
-            gone.addAll(all.subList(0, count));
+            pendingDeletes.addAll(all.subList(0, count));
             state.publish(state.segments().withoutFirst(count));
             LOG.info("log {}: deleted {} segments below offset {}", state.id, count, start);
             // removing a large file takes a while, and nobody waits for it
-            state.home.ioPool().execute(Step.DELETE, this::deleteGone);
+            state.home.ioPool().execute(Step.DELETE, this::deleteInBackground);
         }
         return start;
     }
 
-    private void removeGone() throws IOException {
-        Queue<Segment> going = gone;
-        for (Segment segment = going.peek(); segment != null; segment = going.peek()) {
+    private void deletePending() throws IOException {
+        Queue<Segment> pending = pendingDeletes;
+        for (Segment segment = pending.peek(); segment != null; segment = pending.peek()) {
             segment.delete();
-            going.remove(segment);
+            pending.remove(segment);
         }
         files.forceDirectory(state.directory);
     }
 
-    private void deleteGone() {
+    private void deleteInBackground() {
         try {
-            removeGone();
+            deletePending();
             new LogAbortedFiles(state, producers).deleteBelowStart();
         } catch (IOException e) {
             LOG.warn("log {}: could not delete old segments; the next start deletes them: {}", state.id, e.toString());
@@ -241,7 +241,7 @@ final class LogChanges {
 
     /** Recovers in place. What was reported as flushed is this log's recovery point. */
     long reopen() throws IOException {
-        state.health.requireServed();
+        state.health.requireReadable();
         LogException offline = state.home.failure().orElse(null);
         if (offline != null) {
             throw new LogException(
@@ -255,7 +255,7 @@ final class LogChanges {
         }
         long written = state.offsets.writtenEnd();
         Checkpoint known = state.offsets.checkpoint();
-        EpochChain durable = state.chain().cutAt(written);
+        EpochChain durable = state.chain().truncatedTo(written);
         LogRecovery.Recovered recovered;
         try {
             SegmentWriter.writeDeferred(state, null);
@@ -272,7 +272,7 @@ final class LogChanges {
             recovered = recovered.damagedBy(lost);
         }
         if (recovered.damage() == null) {
-            state.home.epochsCut(state.id, recovered.endOffset());
+            state.home.truncateEpochs(state.id, recovered.endOffset());
             producers.deleteAbove(recovered.endOffset());
         }
         for (Segment segment : state.segments().all()) {
@@ -283,12 +283,12 @@ final class LogChanges {
             throw state.health.exception(recovered.damage());
         }
         if (known.isReset()) {
-            state.offsets.resetEnds();
+            state.offsets.completeReset();
         }
         LOG.info("log {}: reopened; the log end offset is {}", state.id, recovered.endOffset());
         state.health.reopened();
         writer.work().accept();
-        writer.tellProgress();
+        writer.reportProgress();
         return recovered.endOffset();
     }
 }

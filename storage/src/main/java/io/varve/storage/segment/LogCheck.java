@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  * <p><i>confined to one thread</i>
  */
 public final class LogCheck {
-    private static final String COPIED =
+    private static final String REMEDY_FROM_REPLICA =
             "if other replicas exist, the running node rebuilds this one once a read or the scrub finds the damage; otherwise restore the file";
-    private static final String BUILT = "the next start or the scrub rebuilds it";
+    private static final String REMEDY_REBUILD = "the next start or the scrub rebuilds it";
 
     private final FileStore files;
     private final Path log;
@@ -56,16 +56,16 @@ public final class LogCheck {
         for (String name : names) {
             OptionalLong base = SegmentNames.offset(name, SegmentNames.LOG);
             base.ifPresent(bases::add);
-            other(name, base.isPresent());
+            checkOtherFile(name, base.isPresent());
         }
-        DamageMark.read(files, log).ifPresent(this::marked);
+        DamageMark.read(files, log).ifPresent(this::reportMark);
         while (checkpoint != null && bases.size() > 1 && bases.get(1) <= checkpoint.logStartOffset()) {
             bases.remove(0); // deleted before a crash: the next start finishes it
         }
         if (!chainIsKnown) {
             chain = chainOf(bases);
         }
-        long end = ends(bases);
+        long end = checkSegments(bases);
         if (checkpoint != null && !checkpoint.isReset() && end < durableEnd()) {
             damaged(
                     log,
@@ -79,11 +79,11 @@ public final class LogCheck {
         return checkpoint == null ? 0 : checkpoint.recoveryPoint();
     }
 
-    private void marked(Damage mark) {
+    private void reportMark(Damage mark) {
         damaged(log.resolve(DamageMark.NAME), -1, mark.offset(), "the log is marked as damaged: " + mark.detail());
     }
 
-    private void other(String name, boolean segment) throws IOException {
+    private void checkOtherFile(String name, boolean segment) throws IOException {
         boolean index = SegmentNames.offset(name, SegmentNames.INDEX).isPresent()
                 || SegmentNames.offset(name, SegmentNames.TIME_INDEX).isPresent(); // with their segment
         OptionalLong snapshot = SegmentNames.offset(name, SegmentNames.PRODUCERS);
@@ -103,7 +103,7 @@ public final class LogCheck {
                         "the producer state is rebuilt from an older snapshot and a longer replay");
             }
         } else if (SegmentNames.offset(name, SegmentNames.ABORTED).isPresent()) {
-            aborted(
+            checkAbortedFile(
                     log.resolve(name),
                     SegmentNames.offset(name, SegmentNames.ABORTED).getAsLong());
         } else if (name.equals(CompactionFile.NAME)) {
@@ -124,7 +124,7 @@ public final class LogCheck {
         }
     }
 
-    private void aborted(Path path, long endOffset) throws IOException {
+    private void checkAbortedFile(Path path, long endOffset) throws IOException {
         check.read(size(path), 0);
         if (!AbortedFileFormat.isIntact(files, path, endOffset)) {
             rebuilt(
@@ -140,7 +140,7 @@ public final class LogCheck {
         }
     }
 
-    private long ends(List<Long> bases) throws IOException {
+    private long checkSegments(List<Long> bases) throws IOException {
         long next = checkpoint == null ? 0 : checkpoint.logStartOffset();
         if (bases.isEmpty()) {
             return next;
@@ -173,7 +173,7 @@ public final class LogCheck {
                 check.read(size, batches);
                 String problem = scan.problem();
                 if (problem != null && until < 0 && scan.offset() >= durableEnd()) {
-                    torn(segment, size, scan, problem);
+                    reportTornTail(segment, size, scan, problem);
                 } else if (problem != null) {
                     damaged(segment.path(), scan.position(), scan.offset(), problem);
                 } else if (until >= 0 && scan.offset() != until) {
@@ -190,7 +190,7 @@ public final class LogCheck {
         }
     }
 
-    private void torn(Segment segment, long size, BatchScan scan, String problem) throws IOException {
+    private void reportTornTail(Segment segment, long size, BatchScan scan, String problem) throws IOException {
         String what = scan.onlyZerosFollow()
                 ? "the segment ends with " + (size - scan.position()) + " zero bytes"
                 : "the end is torn: " + problem;
@@ -201,9 +201,9 @@ public final class LogCheck {
     private void index(Segment segment, long endOffset, long size, boolean sealed) throws IOException {
         for (SegmentIndex.Problem problem : segment.index().problems(endOffset, size, sealed)) {
             if (problem.damaged()) {
-                rebuilt(problem.file(), problem.what(), BUILT);
+                rebuilt(problem.file(), problem.what(), REMEDY_REBUILD);
             } else {
-                check.found(new Finding(problem.file(), Severity.NOTE, -1, -1, problem.what(), BUILT));
+                check.found(new Finding(problem.file(), Severity.NOTE, -1, -1, problem.what(), REMEDY_REBUILD));
             }
         }
     }
@@ -226,7 +226,7 @@ public final class LogCheck {
     }
 
     private void damaged(Path file, long position, long offset, String problem) {
-        check.found(new Finding(file, Severity.DAMAGED, position, offset, problem, COPIED));
+        check.found(new Finding(file, Severity.DAMAGED, position, offset, problem, REMEDY_FROM_REPLICA));
     }
 
     private void rebuilt(Path file, String problem, String remedy) {

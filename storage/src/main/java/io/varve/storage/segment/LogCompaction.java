@@ -58,15 +58,15 @@ final class LogCompaction implements CompactionPass {
     private final ColdReads reads;
     private final CompactionPlan plan;
     private final CompactionMark mark;
-    private final HeaderRun headers;
-    private final ProducerEnds producers;
+    private final HeaderCursor headers;
+    private final LastProducerBatches producers;
     private final TransactionOutcomes outcomes;
     private final MarkerExpiry markers;
     private final KeyMap latest;
     private final KeyHash hash = new KeyHash();
-    private final int cuts;
+    private final int truncationStamp;
     private Phase phase = Phase.PRODUCERS;
-    private @Nullable BatchRun keysRun;
+    private @Nullable BatchCursor keyCursor;
     private long endOffset;
     private List<List<Segment>> groups = List.of();
     private int nextGroup;
@@ -89,18 +89,18 @@ final class LogCompaction implements CompactionPass {
         this.writer = writer;
         this.reads = reads;
         this.plan = plan;
-        cuts = state.offsets.cuts();
+        truncationStamp = state.offsets.truncationStamp();
         mark = state.compaction.mark();
         // A marker that a truncation or a power loss could remove decides nothing.
-        headers = new HeaderRun(
+        headers = new HeaderCursor(
                 state.segments().all(), Math.min(request.highWatermark(), state.offsets.flushedEnd()), reads);
-        producers = new ProducerEnds(request.isKnownProducer());
+        producers = new LastProducerBatches(request.isKnownProducer());
         outcomes = new TransactionOutcomes(
                 plan.dirtyFrom(), plan.dirtyUntil(), request.keyMapBytes() / MAP_BYTES_PER_TRANSACTION);
         markers = new MarkerExpiry(
                 mark.compactedTo(), state.settings().compaction().deleteRetentionMillis());
-        long most = (plan.dirtyUntil() - plan.dirtyFrom() + 2) * BYTES_PER_KEY; // a key per offset, and no more
-        latest = new KeyMap(Math.min(request.keyMapBytes(), Math.max(CompactionRequest.KEY_MAP_BYTES_MIN, most)));
+        long neededBytes = (plan.dirtyUntil() - plan.dirtyFrom() + 2) * BYTES_PER_KEY; // a key per offset, and no more
+        latest = new KeyMap(Math.min(request.keyMapBytes(), Math.max(CompactionRequest.KEY_MAP_BYTES_MIN, neededBytes)));
         endOffset = plan.dirtyUntil();
     }
 
@@ -117,7 +117,7 @@ final class LogCompaction implements CompactionPass {
                 case PRODUCERS -> findProducers(maxBytes);
                 case KEYS -> findKeys(maxBytes);
                 case REWRITE -> rewrite(maxBytes, nowMillis);
-                case SWAP -> swapped(nowMillis);
+                case SWAP -> swapSegments(nowMillis);
                 case DONE -> {}
             }
             return bytesRead - read + bytesWritten - written;
@@ -140,7 +140,7 @@ final class LogCompaction implements CompactionPass {
     }
 
     private void findProducers(long maxBytes) throws IOException {
-        bytesRead += headers.go(maxBytes, (batch, at) -> {
+        bytesRead += headers.advance(maxBytes, (batch, at) -> {
             producers.note(batch, at);
             outcomes.note(batch, at);
         });
@@ -152,15 +152,15 @@ final class LogCompaction implements CompactionPass {
     }
 
     private void findKeys(long maxBytes) throws IOException {
-        BatchRun run = keysRun;
-        if (run == null && plan.dirtyFrom() < plan.dirtyUntil()) {
-            run = BatchRun.from(state, plan.segments(), plan.dirtyFrom(), reads.finder());
-            keysRun = run;
+        BatchCursor cursor = keyCursor;
+        if (cursor == null && plan.dirtyFrom() < plan.dirtyUntil()) {
+            cursor = BatchCursor.from(state, plan.segments(), plan.dirtyFrom(), reads.finder());
+            keyCursor = cursor;
         }
-        if (run != null) {
-            bytesRead += run.go(maxBytes, this::noteKeys);
+        if (cursor != null) {
+            bytesRead += cursor.advance(maxBytes, this::noteKeys);
         }
-        if (run == null || run.isAtEnd()) {
+        if (cursor == null || cursor.isAtEnd()) {
             complete = endOffset == plan.dirtyUntil();
             groups = plan.groups(endOffset, state.settings().segmentSizeBytes());
             phase = Phase.REWRITE;
@@ -214,7 +214,7 @@ final class LogCompaction implements CompactionPass {
             rewrite = current;
         }
         long before = current.sizeBytesAfter();
-        long moved = current.go(maxBytes);
+        long moved = current.advance(maxBytes);
         bytesWritten += current.sizeBytesAfter() - before;
         bytesRead += moved - (current.sizeBytesAfter() - before);
         if (current.isAtEnd()) {
@@ -238,13 +238,13 @@ final class LogCompaction implements CompactionPass {
         return List.of();
     }
 
-    private void swapped(long nowMillis) throws IOException {
+    private void swapSegments(long nowMillis) throws IOException {
         GroupRewrite done = rewrite;
         Segment next = rewritten;
         if (done == null) {
             throw new IllegalStateException("there is no compacted segment to swap in");
         }
-        if (next != null && !isInPlace(done, next)) {
+        if (next != null && !isSwapped(done, next)) {
             return;
         }
         if (done.firstTombstone() != CompactionMark.NONE_LEFT && firstTombstone == CompactionMark.NONE_LEFT) {
@@ -261,7 +261,7 @@ final class LogCompaction implements CompactionPass {
         }
     }
 
-    private boolean isInPlace(GroupRewrite done, Segment next) throws IOException {
+    private boolean isSwapped(GroupRewrite done, Segment next) throws IOException {
         CompletableFuture<SegmentSwap.Outcome> waiting = swap;
         if (waiting == null) {
             SegmentSwap change = new SegmentSwap(state, done.group(), next);
@@ -276,11 +276,11 @@ final class LogCompaction implements CompactionPass {
             case BUSY -> {
                 return false;
             }
-            case OVERTAKEN ->
+            case OBSOLETE ->
                 throw new LogException(
                         Kind.OUT_OF_RANGE, "log " + state.id + " was truncated or deleted during compaction");
             case DONE ->
-                reads.briefly(next, (segment, file) -> {
+                reads.withSegmentTransient(next, (segment, file) -> {
                     reads.finder().rebuild(segment, file);
                     return Boolean.TRUE;
                 });
@@ -299,7 +299,7 @@ final class LogCompaction implements CompactionPass {
     private void finish(long nowMillis) throws IOException {
         CompactionMark.Pass pass = new CompactionMark.Pass(endOffset, nowMillis);
         long retentionMillis = state.settings().compaction().deleteRetentionMillis();
-        if (!state.compaction.passed(cuts, pass, firstTombstone, retentionMillis)) {
+        if (!state.compaction.recordPass(truncationStamp, pass, firstTombstone, retentionMillis)) {
             throw new LogException(Kind.OUT_OF_RANGE, "log " + state.id + " was truncated or reset during compaction");
         }
         state.markersDueMillis = markers.dueMillis();

@@ -40,7 +40,7 @@ final class LogHealth {
     }
 
     /** Neither damaged nor closed: it can be read. */
-    boolean isServed() {
+    boolean isReadable() {
         return damage == null && !closed;
     }
 
@@ -53,7 +53,7 @@ final class LogHealth {
         return damage == null && isRunning();
     }
 
-    void requireServed() throws LogException {
+    void requireReadable() throws LogException {
         Damage known = damage;
         if (known != null) {
             throw exception(known);
@@ -74,7 +74,7 @@ final class LogHealth {
     }
 
     void requireUsable() throws LogException {
-        requireServed();
+        requireReadable();
         requireRunning();
     }
 
@@ -89,8 +89,8 @@ final class LogHealth {
     }
 
     /** The log goes on until somebody marks it. */
-    void found(Damage certain) {
-        found = certain;
+    void found(Damage confirmed) {
+        found = confirmed;
     }
 
     /** The next start must not find the log whole: the checkpoint file goes on saying what it says now. */

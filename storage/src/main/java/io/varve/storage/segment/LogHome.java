@@ -28,13 +28,13 @@ public interface LogHome {
     Journal journal();
 
     /** Durable when it returns. */
-    void epochBegan(LogId id, EpochEntry entry) throws IOException;
+    void appendEpoch(LogId id, EpochEntry entry) throws IOException;
 
     /** Forgets the epochs that begin at {@code endOffset} or above; durable when it returns. */
-    void epochsCut(LogId id, long endOffset) throws IOException;
+    void truncateEpochs(LogId id, long endOffset) throws IOException;
 
     /** Removes all files of a log, at once for who looks after a crash; durable when it returns. */
-    void filesGone(LogId id) throws IOException;
+    void deleteFiles(LogId id) throws IOException;
 
     /** Writes the checkpoints of all logs; durable when it returns. */
     void checkpoint() throws LogException;

@@ -32,7 +32,7 @@ final class LogOffsets {
     /** Where the log begins anew, from before its files go until it is empty there; negative at all other times. */
     private volatile long resetOffset = NO_RESET;
 
-    private volatile int cuts;
+    private volatile int truncationStamp;
 
     LogOffsets(LogHome home) {
         this.home = home;
@@ -67,8 +67,8 @@ final class LogOffsets {
     }
 
     /** Odd while files are shortened: a reader that saw wrong bytes and another number looks again. */
-    int cuts() {
-        return cuts;
+    int truncationStamp() {
+        return truncationStamp;
     }
 
     /** What the checkpoint file may say: see {@link Checkpoint}. */
@@ -105,7 +105,7 @@ final class LogOffsets {
     }
 
     /** Not above what the log's own files have on disk. */
-    void startMoved(long to) {
+    void setStart(long to) {
         start = to;
     }
 
@@ -120,7 +120,7 @@ final class LogOffsets {
      * falls first, or recovery would take the shorter log for a damaged one; a full disk leaves everything as it was. Until the shorter files are
      * {@link #flushed}, also if that fails, no later checkpoint says more.
      */
-    void cutBegins(long batchStart, long end) throws LogException {
+    void beginTruncation(long batchStart, long end) throws LogException {
         long flushed = flushedEnd;
         long committed = highWatermark;
         segmentFlushedEnd = Math.min(flushed, batchStart);
@@ -133,13 +133,13 @@ final class LogOffsets {
             highWatermark = committed;
             throw e;
         }
-        cuts++; // before the end falls: who still reads above it looks again
+        truncationStamp++; // before the end falls: who still reads above it looks again
         writtenEnd = end;
         stagedEnd = end;
     }
 
     /** From here on a restart finishes the reset. A full disk leaves everything as it was; after another failure nobody knows what a restart would find. */
-    void resetBegins(long offset) throws LogException {
+    void beginReset(long offset) throws LogException {
         resetOffset = offset;
         try {
             home.checkpoint();
@@ -149,17 +149,17 @@ final class LogOffsets {
             }
             throw e;
         }
-        cuts++;
+        truncationStamp++;
         move(offset, offset, offset);
     }
 
     /** Of a cut or a reset, whatever became of it. */
-    void cutEnds() {
-        cuts++;
+    void endTruncation() {
+        truncationStamp++;
     }
 
     /** The log is empty where its reset led to; only when a checkpoint says so may anything be appended. */
-    void resetEnds() throws LogException {
+    void completeReset() throws LogException {
         long offset = resetOffset;
         resetOffset = NO_RESET;
         try {

@@ -115,7 +115,7 @@ final class LogRecovery {
             long highWatermark = checkpoint == null ? logStart : Math.max(logStart, checkpoint.highWatermark());
             EpochChain known = chain == null ? EpochChain.EMPTY : chain;
             return new Recovered(
-                    new Segments(segments), known.cutAt(end), logStart, end, Math.min(highWatermark, end), null);
+                    new Segments(segments), known.truncatedTo(end), logStart, end, Math.min(highWatermark, end), null);
         } catch (DamagedLogException e) {
             LOG.error(
                     "log {}: damaged at offset {}: {}; nothing was truncated",
@@ -129,7 +129,7 @@ final class LogRecovery {
 
     private Recovered damagedBy(Damage damage, long logStart) {
         try {
-            JournalSalvage.save(files, directory, home.journal().found(id));
+            JournalSalvage.save(files, directory, home.journal().recoveredBatches(id));
         } catch (IOException e) {
             LOG.warn("log {}: could not copy its newest batches from the journal: {}", id, e.toString());
         }
@@ -148,9 +148,9 @@ final class LogRecovery {
 
     private Recovered finishReset(long offset) throws IOException {
         LOG.info("log {}: its reset to offset {} was interrupted; deleting its remaining files", id, offset);
-        home.filesGone(id);
+        home.deleteFiles(id);
         if (chain != null && !chain.entries().isEmpty()) {
-            home.epochsCut(id, 0);
+            home.truncateEpochs(id, 0);
         }
         return new Recovered(Segments.NONE, EpochChain.EMPTY, offset, offset, offset, null);
     }
@@ -179,11 +179,11 @@ final class LogRecovery {
                 throw new DamagedLogException(
                         logStart, "the log has no segment, but it was durable up to offset " + durableEnd);
             }
-            for (JournaledBatch piece :
-                    home.journal().found(id)) { // the name of a segment is durable before its first batch
-                if (piece.baseOffset() >= logStart) {
+            for (JournaledBatch batch :
+                    home.journal().recoveredBatches(id)) { // the name of a segment is durable before its first batch
+                if (batch.baseOffset() >= logStart) {
                     throw new DamagedLogException(
-                            logStart, "the log has no segment, but the journal has offset " + piece.baseOffset());
+                            logStart, "the log has no segment, but the journal has offset " + batch.baseOffset());
                 }
             }
             return logStart;
@@ -264,19 +264,19 @@ final class LogRecovery {
             try (BatchScan scan =
                     new BatchScan(file, walk.position(), size, recoveryPoint, settings.maxBatchBytes(), known)) {
                 while (scan.next()) {
-                    builder.see(scan.offset(), scan.position(), scan.batch(), scan.at());
+                    builder.addBatch(scan.offset(), scan.position(), scan.batch(), scan.at());
                     scan.step();
                 }
-                JournalFill journal =
-                        new JournalFill(files, home.journal().found(id), settings.maxBatchBytes(), known, chainRebuilt);
-                boolean filled = journal.fill(file, scan.offset(), scan.position(), builder);
+                JournalReplay journal =
+                        new JournalReplay(files, home.journal().recoveredBatches(id), settings.maxBatchBytes(), known, chainRebuilt);
+                boolean replayed = journal.replay(file, scan.offset(), scan.position(), builder);
                 chain = journal.chain();
-                requireWhole(journal);
-                if (filled) {
+                requireNoLoss(journal);
+                if (replayed) {
                     LOG.info(
                             "log {}: recovered offsets {} to {} from the journal", id, scan.offset(), journal.offset());
                 } else if (scan.problem() != null) {
-                    cut(segment, file, size, scan);
+                    truncateTornTail(segment, file, size, scan);
                 }
                 if (rewrite) {
                     rewrite(file, walk.position(), journal.position());
@@ -294,9 +294,9 @@ final class LogRecovery {
         }
     }
 
-    private void requireWhole(JournalFill journal) throws DamagedLogException {
+    private void requireNoLoss(JournalReplay journal) throws DamagedLogException {
         String damage = journal.damage();
-        if (damage == null && home.journal().foundDamaged()) {
+        if (damage == null && home.journal().isDamaged()) {
             damage = "part of the journal is lost, which may include flushed batches of this log";
         }
         if (damage != null) {
@@ -334,7 +334,7 @@ final class LogRecovery {
         }
     }
 
-    private void cut(Segment segment, StoreFile file, long size, BatchScan scan)
+    private void truncateTornTail(Segment segment, StoreFile file, long size, BatchScan scan)
             throws IOException, DamagedLogException {
         long highWatermark = checkpoint == null ? 0 : checkpoint.highWatermark();
         if (scan.offset() < highWatermark) {

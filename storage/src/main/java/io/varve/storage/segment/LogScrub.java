@@ -30,7 +30,7 @@ final class LogScrub {
     }
 
     Scrubbed scrub(long fromOffset, int maxBytes) throws LogException {
-        state.health.requireServed();
+        state.health.requireReadable();
         long offset = Math.max(fromOffset, state.offsets.start());
         Segments segments = state.segments();
         int index = segments.floorIndex(offset);
@@ -40,7 +40,7 @@ final class LogScrub {
             return new Scrubbed(offset, 0, 0, true);
         }
         try {
-            return reads.briefly(sealed.get(index), (segment, file) -> scrub(segment, file, offset, maxBytes));
+            return reads.withSegmentTransient(sealed.get(index), (segment, file) -> scrub(segment, file, offset, maxBytes));
         } catch (LogException e) {
             if (e.kind() == Kind.OUT_OF_RANGE) { // deleted, or replaced, meanwhile
                 return new Scrubbed(offset, 0, 0, false);

@@ -67,16 +67,16 @@ final class LogState {
     }
 
     /** For the loop. */
-    void epochBegins(EpochEntry epoch) {
+    void addEpoch(EpochEntry epoch) {
         chain = chain.with(epoch);
     }
 
     /** For the I/O task, while the loop waits: forgets the epochs that begin at {@code end} or above, on disk first. */
-    void cutEpochs(long end) throws IOException {
-        EpochChain cut = chain.cutAt(end);
-        if (cut != chain) {
-            home.epochsCut(id, end);
-            chain = cut;
+    void truncateEpochs(long end) throws IOException {
+        EpochChain truncated = chain.truncatedTo(end);
+        if (truncated != chain) {
+            home.truncateEpochs(id, end);
+            chain = truncated;
         }
     }
 

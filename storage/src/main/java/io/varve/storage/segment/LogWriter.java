@@ -30,10 +30,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>confined to the log's I/O task</i> but for {@link #work()} and {@link #attach}
  */
-final class LogWriter implements Runnable, Journal.Turn {
+final class LogWriter implements Runnable, Journal.FlushRequest {
     private static final Logger LOG = LoggerFactory.getLogger(LogWriter.class);
-    private static final int STEPS_PER_TURN = 16;
-    private static final int GROUP_KEPT = 32;
+    private static final int STEPS_PER_RUN = 16;
+    private static final int GROUP_CAPACITY_RETAINED = 32;
 
     private final LogState state;
     private final FileStore files;
@@ -90,7 +90,7 @@ final class LogWriter implements Runnable, Journal.Turn {
         boolean nothingLeft = false;
         boolean handedOver = false;
         try {
-            for (int step = 0; step < (stepwise ? 1 : STEPS_PER_TURN) && !nothingLeft && !handedOver; step++) {
+            for (int step = 0; step < (stepwise ? 1 : STEPS_PER_RUN) && !nothingLeft && !handedOver; step++) {
                 // After a hand-over, the log is the journal's until it calls ended().
                 if (flushDue && mayJournal()) {
                     handedOver = true;
@@ -106,7 +106,7 @@ final class LogWriter implements Runnable, Journal.Turn {
             }
         } finally {
             if (!nothingLeft && !handedOver) { // also when a listener threw an error: the log goes on
-                work.again(flushDue);
+                work.reschedule(flushDue);
             }
         }
     }
@@ -142,7 +142,7 @@ final class LogWriter implements Runnable, Journal.Turn {
         if (!group.isEmpty()) {
             writeGroup();
         } else if (other instanceof EpochEntry epoch) {
-            begin(epoch);
+            startEpoch(epoch);
         } else if (other instanceof Change<?> change) {
             apply(change);
         }
@@ -153,7 +153,7 @@ final class LogWriter implements Runnable, Journal.Turn {
         groupBytes = Chunks.sizeBytes(group);
         try {
             state.health.requireRunning();
-            noteCompacted();
+            raiseHorizonIfCompacted();
             write(group);
             flushDue = state.settings().durability() == Durability.FLUSHED;
         } catch (Throwable e) { // whatever it is: a log that stood still in silence would be worse
@@ -162,12 +162,12 @@ final class LogWriter implements Runnable, Journal.Turn {
         if (!flushDue) {
             endGroup();
         } else if (stepwise) {
-            tellProgress();
+            reportProgress();
         }
     }
 
     /** What another replica has compacted may lack tombstones; whoever follows this one later has to know. */
-    private void noteCompacted() throws IOException {
+    private void raiseHorizonIfCompacted() throws IOException {
         long thinnedEnd = Chunks.thinnedEnd(group);
         if (thinnedEnd > 0) {
             createDirectory();
@@ -220,12 +220,12 @@ final class LogWriter implements Runnable, Journal.Turn {
 
     /** The journal gives the log back to its task. */
     @Override
-    public void ended(Journal.Outcome outcome, @Nullable LogException cause) {
+    public void onComplete(Journal.Outcome outcome, @Nullable LogException cause) {
         SegmentWriter writer = deferredTo;
         deferredTo = null;
         if (outcome == Journal.Outcome.DECLINED) {
             journalDeclined = true;
-            work.again(flushDue);
+            work.reschedule(flushDue);
             return;
         }
         flushDue = false;
@@ -239,7 +239,7 @@ final class LogWriter implements Runnable, Journal.Turn {
             endGroup();
         } finally { // also when a listener threw an error
             if (!work.finished() && !deferGroup()) {
-                work.again(false);
+                work.reschedule(false);
             }
         }
     }
@@ -261,19 +261,19 @@ final class LogWriter implements Runnable, Journal.Turn {
         journalDeclined = false;
         releaseGroup();
         work.written(groupBytes);
-        tellProgress();
+        reportProgress();
     }
 
-    void tellProgress() {
+    void reportProgress() {
         if (state.health.failure() == null) {
-            tell(listener -> listener.onProgress(state.offsets.writtenEnd(), state.offsets.flushedEnd()));
+            notifyListener(listener -> listener.onProgress(state.offsets.writtenEnd(), state.offsets.flushedEnd()));
         }
     }
 
     /** Also of a group that is still on its way, when the process that wrote it has died. */
     void releaseGroup() {
         group.forEach(Chunk::release);
-        if (group.size() <= GROUP_KEPT) {
+        if (group.size() <= GROUP_CAPACITY_RETAINED) {
             group.clear();
         } else {
             group = new ArrayList<>(); // thousands of logs would each keep their largest
@@ -283,7 +283,7 @@ final class LogWriter implements Runnable, Journal.Turn {
     private SegmentWriter writerFor(List<Chunk> group, int next) throws IOException {
         Segment last = state.segments().last();
         SegmentWriter writer = last == null ? create(group.get(next).baseOffset()) : writerOf(last);
-        return writer.fitting(group, next, state.settings().segmentSizeBytes()) > 0 ? writer : rolled(writer);
+        return writer.fitting(group, next, state.settings().segmentSizeBytes()) > 0 ? writer : rollFrom(writer);
     }
 
     private SegmentWriter writerOf(Segment last) throws IOException {
@@ -313,7 +313,7 @@ final class LogWriter implements Runnable, Journal.Turn {
     }
 
     /** Flushes the full segment before the next one exists: recovery relies on it. */
-    private SegmentWriter rolled(SegmentWriter full) throws IOException {
+    private SegmentWriter rollFrom(SegmentWriter full) throws IOException {
         flush();
         Segment segment = full.segment();
         try {
@@ -327,7 +327,7 @@ final class LogWriter implements Runnable, Journal.Turn {
         full.close();
         active = null;
         SegmentWriter writer = create(segment.endOffset());
-        tell(listener -> listener.onRoll(segment.endOffset()));
+        notifyListener(listener -> listener.onRoll(segment.endOffset()));
         return writer;
     }
 
@@ -372,7 +372,7 @@ final class LogWriter implements Runnable, Journal.Turn {
         try {
             flush();
         } catch (IOException | RuntimeException e) {
-            failing("flush", e);
+            failAndThrow("flush", e);
         }
     }
 
@@ -381,19 +381,19 @@ final class LogWriter implements Runnable, Journal.Turn {
         try {
             Segment last = state.segments().last();
             if (last != null && last.sizeBytes() > 0) {
-                rolled(writerOf(last));
+                rollFrom(writerOf(last));
             }
         } catch (IOException | RuntimeException e) {
-            failing("roll at " + state.offsets.writtenEnd(), e);
+            failAndThrow("roll at " + state.offsets.writtenEnd(), e);
         }
     }
 
-    private void begin(EpochEntry epoch) {
+    private void startEpoch(EpochEntry epoch) {
         if (state.health.failure() != null) {
             return;
         }
         try {
-            state.home.epochBegan(state.id, epoch);
+            state.home.appendEpoch(state.id, epoch);
         } catch (Throwable e) {
             fail("starting leader epoch " + epoch.leaderEpoch() + " at offset " + epoch.startOffset(), e);
         }
@@ -414,7 +414,7 @@ final class LogWriter implements Runnable, Journal.Turn {
     }
 
     /** For changes that write: their failure is the log's. */
-    void failing(String doing, Exception e) throws LogException {
+    void failAndThrow(String doing, Exception e) throws LogException {
         fail(doing, e);
         throw asStorageException(doing, e);
     }
@@ -432,12 +432,12 @@ final class LogWriter implements Runnable, Journal.Turn {
             return;
         }
         LogException cause = asStorageException(doing, e);
-        String said = "log %s: failed after writing up to offset %d and flushing up to offset %d: %s"
+        String message = "log %s: failed after writing up to offset %d and flushing up to offset %d: %s"
                 .formatted(state.id, state.offsets.writtenEnd(), state.offsets.flushedEnd(), cause.getMessage());
         if (state.home.failure().filter(known -> known == cause).isPresent()) {
-            LOG.debug(said); // the directory has said so, and thousands of logs go with it
+            LOG.debug(message); // the directory has said so, and thousands of logs go with it
         } else {
-            LOG.error(said, e instanceof IOException ? null : e);
+            LOG.error(message, e instanceof IOException ? null : e);
         }
         state.health.failed(cause);
         work.refuse();
@@ -445,7 +445,7 @@ final class LogWriter implements Runnable, Journal.Turn {
         if (e instanceof IOException && cause.kind() == Kind.IO) {
             state.home.goOffline(cause); // P36; after a full disk the log can be reopened
         }
-        tell(listener -> listener.onFailure(cause, state.offsets.writtenEnd(), state.offsets.flushedEnd()));
+        notifyListener(listener -> listener.onFailure(cause, state.offsets.writtenEnd(), state.offsets.flushedEnd()));
     }
 
     private LogException asStorageException(String doing, Throwable e) {
@@ -455,9 +455,9 @@ final class LogWriter implements Runnable, Journal.Turn {
     }
 
     /** A listener that throws must not stop the log. */
-    void tell(Consumer<LogListener> fact) {
+    void notifyListener(Consumer<LogListener> event) {
         try {
-            fact.accept(listener);
+            event.accept(listener);
         } catch (RuntimeException e) {
             LOG.error("log {}: its listener failed", state.id, e);
         }

@@ -138,7 +138,7 @@ final class ProducerSnapshots {
     }
 
     /** For a change that a snapshot must not come in between of. */
-    synchronized void alone(Change.Action action) throws IOException {
+    synchronized void withLock(Change.Action action) throws IOException {
         action.run();
     }
 

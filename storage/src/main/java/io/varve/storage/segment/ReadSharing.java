@@ -14,7 +14,7 @@ final class ReadSharing {
     private static final int CACHED_READS = 64;
 
     /** The bytes of a segment change only when its log is cut. Compaction and recovery create new segments. */
-    record Source(Segment segment, int cuts) {}
+    record Source(Segment segment, int truncationStamp) {}
 
     // Guarded by this.
     private final List<Long> offsetsInFlight = new ArrayList<>();

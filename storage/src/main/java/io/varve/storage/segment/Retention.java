@@ -27,22 +27,22 @@ final class Retention {
     private long activeSeenNanos;
 
     private long activeBaseOffset = NOT_SEEN;
-    private volatile Held held = Held.NOTHING; // volatile: written and read by whoever asks for the start
+    private volatile FirstRetained firstRetained = FirstRetained.NOTHING; // volatile: written and read by whoever asks for the start
 
     /**
      * Why a log begins where it does: the batch there is from {@code newestMillis}. Until that is too old, nobody needs to read it again, so that an
      * idle log stays closed. Another segment, a truncation, or another start end it.
      */
-    private record Held(@Nullable Segment segment, int cuts, long start, long newestMillis) {
-        static final Held NOTHING = new Held(null, 0, 0, 0);
+    private record FirstRetained(@Nullable Segment segment, int truncationStamp, long start, long newestMillis) {
+        static final FirstRetained NOTHING = new FirstRetained(null, 0, 0, 0);
 
-        boolean is(Segment of, int now, long from, long cutoff) {
-            return segment == of && cuts == now && start == from && newestMillis >= cutoff;
+        boolean isValidFor(Segment currentSegment, int currentStamp, long from, long cutoff) {
+            return segment == currentSegment && truncationStamp == currentStamp && start == from && newestMillis >= cutoff;
         }
     }
 
     /** Where batches end that are all too old, 0 for none; and the newest timestamp of the one that is not, {@code NO_TIMESTAMP} if none was met. */
-    private record Expired(long end, long heldByMillis) {}
+    private record Expired(long end, long retainedMillis) {}
 
     Retention(LogState state, LogWriter writer, ColdReads reads) {
         this.state = state;
@@ -74,7 +74,7 @@ final class Retention {
 
     /** Where the log should begin. */
     long start(long nowMillis, long highWatermark) throws LogException {
-        state.health.requireServed();
+        state.health.requireReadable();
         long end = Math.min(highWatermark, state.offsets.writtenEnd()); // before the segments: they are published first
         Segments segments = state.segments();
         long start = Math.max(state.offsets.start(), startBySize(segments, end));
@@ -102,7 +102,7 @@ final class Retention {
         long limit = state.settings().retentionMillis();
         long cutoff = nowMillis - limit;
         long start = logStart;
-        int cuts = state.offsets.cuts();
+        int truncationStamp = state.offsets.truncationStamp();
         if (limit == LogSettings.UNLIMITED || cutoff <= 0) {
             return start;
         }
@@ -120,10 +120,10 @@ final class Retention {
                 start = until;
                 continue;
             }
-            if (held.is(segment, cuts, from, cutoff)) {
+            if (firstRetained.isValidFor(segment, truncationStamp, from, cutoff)) {
                 return start;
             }
-            Expired expired = reads.briefly(segment, (s, file) -> {
+            Expired expired = reads.withSegmentTransient(segment, (s, file) -> {
                 try {
                     return expiredIn(s, file, from, until, cutoff);
                 } catch (LogException damage) {
@@ -132,8 +132,8 @@ final class Retention {
                 }
             });
             start = Math.max(start, expired.end());
-            if (expired.heldByMillis() != SegmentIndex.NO_TIMESTAMP) {
-                held = new Held(segment, cuts, Math.max(from, expired.end()), expired.heldByMillis());
+            if (expired.retainedMillis() != SegmentIndex.NO_TIMESTAMP) {
+                firstRetained = new FirstRetained(segment, truncationStamp, Math.max(from, expired.end()), expired.retainedMillis());
                 return start;
             }
             if (until < segment.endOffset() || newest != Long.MAX_VALUE) {
@@ -149,12 +149,12 @@ final class Retention {
             return new Expired(until, SegmentIndex.NO_TIMESTAMP);
         }
         long end = skipped > from ? skipped : 0;
-        long heldBy = SegmentIndex.NO_TIMESTAMP;
+        long retainedMillis = SegmentIndex.NO_TIMESTAMP;
         HeaderWalk walk = reads.finder().find(segment, file, Math.max(from, skipped));
         while (walk.offset() < until && walk.next() && walk.nextOffset() <= until) {
             long newest = walk.newestTimestamp();
             if (newest >= cutoff) {
-                heldBy = newest;
+                retainedMillis = newest;
                 break;
             }
             if (newest >= 0) {
@@ -165,6 +165,6 @@ final class Retention {
         if (walk.problem() != null) {
             throw reads.finder().damaged(segment, walk);
         }
-        return new Expired(end, heldBy);
+        return new Expired(end, retainedMillis);
     }
 }

@@ -25,7 +25,7 @@ final class Segment {
     private final SegmentIndex index;
     private final DeferredBatches deferred = new DeferredBatches();
     /** Of one that has not its name yet. */
-    private volatile @Nullable Path otherPath; // volatile: changed under this, read by anybody
+    private volatile @Nullable Path explicitPath; // volatile: changed under this, read by anybody
     /** What took its place, set before it is refused to new readers. */
     private volatile @Nullable Segment successor;
     // volatile: published by the one writer, read by any reader
@@ -34,8 +34,8 @@ final class Segment {
     private volatile long sizeBytes;
     private volatile boolean damagedAndWalked; // volatile: set and read by any reader
     private @Nullable StoreFile file; // guarded by this
-    private int users; // guarded by this
-    private boolean usedLately; // guarded by this
+    private int readers; // guarded by this
+    private boolean usedRecently; // guarded by this
     private boolean deleted; // guarded by this
 
     Segment(FileStore files, Path directory, long baseOffset) {
@@ -46,7 +46,7 @@ final class Segment {
     Segment(FileStore files, Path directory, long baseOffset, @Nullable Path path) {
         this.files = files;
         this.directory = directory;
-        otherPath = path;
+        explicitPath = path;
         this.baseOffset = baseOffset;
         endOffset = baseOffset;
         index = new SegmentIndex(files, directory, baseOffset);
@@ -79,7 +79,7 @@ final class Segment {
     }
 
     /** Damage keeps its format 1 index from being replaced. The batches before the damage have to stand for its age. */
-    void settleForNewestTimestamp() {
+    void acceptPartialNewestTimestamp() {
         damagedAndWalked = true;
     }
 
@@ -98,7 +98,7 @@ final class Segment {
 
     /** Made when it is asked for: a node has thousands of segments that nobody touches. */
     Path path() {
-        Path other = otherPath;
+        Path other = explicitPath;
         return other != null ? other : directory.resolve(SegmentNames.of(baseOffset, SegmentNames.LOG));
     }
 
@@ -115,11 +115,11 @@ final class Segment {
     }
 
     /** The file for who looks into every log of a node now and then, and must not leave thousands of them open. */
-    StoreFile acquireBriefly() throws IOException {
+    StoreFile acquireTransient() throws IOException {
         return acquire(false);
     }
 
-    private synchronized StoreFile acquire(boolean lasting) throws IOException {
+    private synchronized StoreFile acquire(boolean keepOpen) throws IOException {
         if (deleted) {
             throw new LogException(Kind.OUT_OF_RANGE, path() + " has been deleted");
         }
@@ -128,14 +128,14 @@ final class Segment {
             open = deferred.appendedTo(files.open(path(), FileStore.Mode.READ));
             file = open;
         }
-        users++;
-        usedLately |= lasting;
+        readers++;
+        usedRecently |= keepOpen;
         return open;
     }
 
     synchronized void release() throws IOException {
-        users--;
-        if (users == 0 && (deleted || !usedLately)) {
+        readers--;
+        if (readers == 0 && (deleted || !usedRecently)) {
             close();
         }
     }
@@ -155,15 +155,15 @@ final class Segment {
     /** Gives the file another name, also while it is read. */
     synchronized void rename(Path to) throws IOException {
         files.rename(path(), to);
-        otherPath = to;
+        explicitPath = to;
     }
 
     /** Closes the readers' handle if nobody has used it since the last call. */
     synchronized void closeIfIdle() throws IOException {
-        if (users == 0 && !usedLately) {
+        if (readers == 0 && !usedRecently) {
             close();
         }
-        usedLately = false;
+        usedRecently = false;
     }
 
     /** Refuses new readers and removes the names; the bytes go when the last reader does. */
@@ -176,7 +176,7 @@ final class Segment {
     /** Refuses new readers; the files stay. */
     synchronized void retire() throws IOException {
         deleted = true;
-        if (users == 0) {
+        if (readers == 0) {
             close();
         }
     }

@@ -63,7 +63,7 @@ final class SegmentIndex {
     void add(IndexEntry entry) throws IOException {
         boolean full;
         synchronized (this) {
-            keep(entry);
+            buffer(entry);
             lastPosition = entry.position();
             full = pending.size() >= PENDING;
         }
@@ -75,12 +75,12 @@ final class SegmentIndex {
     /** Completes the files of a segment that takes no more batches. */
     void seal(long endOffset, int sizeBytes, long newestTimestamp) throws IOException {
         synchronized (this) {
-            keep(new IndexEntry(endOffset, sizeBytes, newestTimestamp));
+            buffer(new IndexEntry(endOffset, sizeBytes, newestTimestamp));
         }
         writePending();
     }
 
-    private void keep(IndexEntry entry) { // holds this
+    private void buffer(IndexEntry entry) { // holds this
         if (pending.isEmpty()) {
             pending = new ArrayList<>();
         }
@@ -247,10 +247,10 @@ final class SegmentIndex {
         IndexFile times = times();
         ByteBuffer offsetBytes = offsets.readAll();
         ByteBuffer timeBytes = times.readAll();
-        int most = Math.min(offsetBytes.limit(), timeBytes.limit()) / IndexFile.ENTRY_BYTES;
+        int entryCount = Math.min(offsetBytes.limit(), timeBytes.limit()) / IndexFile.ENTRY_BYTES;
         IndexEntry last = first();
         int count = 0;
-        while (count < most) {
+        while (count < entryCount) {
             int at = count * IndexFile.ENTRY_BYTES;
             if (!offsets.isEntry(offsetBytes, at) || !times.isEntry(timeBytes, at)) {
                 break;
@@ -273,8 +273,8 @@ final class SegmentIndex {
         }
         if (offsetBytes.limit() != count * IndexFile.ENTRY_BYTES
                 || timeBytes.limit() != count * IndexFile.ENTRY_BYTES) {
-            offsets.cut(count);
-            times.cut(count);
+            offsets.truncate(count);
+            times.truncate(count);
         }
         synchronized (this) {
             inFile = count;
@@ -296,8 +296,8 @@ final class SegmentIndex {
      * must already have its true newest timestamp.
      */
     void reset() throws IOException {
-        offsets().cut(0);
-        times().cut(0);
+        offsets().truncate(0);
+        times().truncate(0);
         synchronized (this) {
             inFile = 0;
             lastPosition = 0;
@@ -312,15 +312,15 @@ final class SegmentIndex {
     }
 
     /** Stops using what is in the files; the next entries replace them. For the index that is growing, beside its writer. */
-    synchronized void distrust() {
+    synchronized void invalidate() {
         inFile = 0;
     }
 
     /** Whether the caller is the one who may build a sealed segment's index anew, or replace it, until {@link #endRebuild}. */
     synchronized boolean beginRebuild() {
-        boolean mine = !rebuilding;
+        boolean acquired = !rebuilding;
         rebuilding = true;
-        return mine;
+        return acquired;
     }
 
     synchronized void endRebuild() {

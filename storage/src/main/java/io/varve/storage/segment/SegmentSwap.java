@@ -33,7 +33,7 @@ final class SegmentSwap {
         /** Somebody builds the index of one of them: try again. */
         BUSY,
         /** They are not in the log any more. */
-        OVERTAKEN
+        OBSOLETE
     }
 
     private final LogState state;
@@ -68,13 +68,13 @@ final class SegmentSwap {
         Segments swapped = state.segments().replacing(replaced, next);
         Segment last = replaced.get(replaced.size() - 1);
         if (swapped == null || state.segments().last() == last || last.endOffset() != next.endOffset()) {
-            return Outcome.OVERTAKEN;
+            return Outcome.OBSOLETE;
         }
         List<Segment> held = new ArrayList<>();
-        next.acquireBriefly(); // under its present name
+        next.acquireTransient(); // under its present name
         try {
             for (Segment segment : replaced) { // so that their bytes go when nobody waits for it
-                segment.acquireBriefly();
+                segment.acquireTransient();
                 held.add(segment);
             }
             commit(writer, swapped);
@@ -87,7 +87,7 @@ final class SegmentSwap {
 
     private void commit(LogWriter writer, Segments swapped) throws IOException {
         Segment first = replaced.get(0);
-        Path place = first.path();
+        Path target = first.path();
         boolean several = replaced.size() > 1;
         if (several) {
             next.rename(state.directory.resolve(SegmentNames.swap(next.baseOffset(), next.endOffset())));
@@ -106,7 +106,7 @@ final class SegmentSwap {
             if (several) {
                 files.forceDirectory(state.directory); // or one of them could come back inside the new one
             }
-            next.rename(place);
+            next.rename(target);
             files.forceDirectory(state.directory);
         } catch (IOException e) {
             throw writer.offline("replacing " + first + " with its compacted segment", e);

@@ -134,7 +134,7 @@ final class SegmentWriter {
         long position = segment.sizeBytes();
         for (int i = from; i < from + count; i++) {
             Chunk chunk = chunks.get(i);
-            index.see(chunk.baseOffset(), position, chunk.newestTimestamp());
+            index.addBatch(chunk.baseOffset(), position, chunk.newestTimestamp());
             position += chunk.sizeBytes();
         }
         segment.publish(chunks.get(from + count - 1).endOffset(), position, index.newestTimestamp());
@@ -145,7 +145,7 @@ final class SegmentWriter {
     }
 
     /** Cuts the segment at a batch that begins at {@code offset} and {@code position}, durably, and its index with it. */
-    void cut(long offset, long position) throws IOException {
+    void truncate(long offset, long position) throws IOException {
         segment.publish(offset, position, segment.newestTimestamp());
         file.truncate(position);
         file.force();

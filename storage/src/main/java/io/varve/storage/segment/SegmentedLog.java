@@ -66,21 +66,21 @@ public final class SegmentedLog implements PartitionLog {
             return log;
         }
         if (chain != null) {
-            log.keepChain(chain);
+            log.storeChain(chain);
         }
         log.producers.deleteAbove(recovered.endOffset());
         return log;
     }
 
     /** Makes the epoch file say what recovery found. */
-    private void keepChain(EpochChain known) throws IOException {
-        EpochChain cut = known.cutAt(state.offsets.writtenEnd());
-        if (cut != known) {
-            state.home.epochsCut(state.id, state.offsets.writtenEnd());
+    private void storeChain(EpochChain known) throws IOException {
+        EpochChain truncated = known.truncatedTo(state.offsets.writtenEnd());
+        if (truncated != known) {
+            state.home.truncateEpochs(state.id, state.offsets.writtenEnd());
         }
-        if (cut.entries().isEmpty()) { // lost, and built anew from the batches
+        if (truncated.entries().isEmpty()) { // lost, and built anew from the batches
             for (EpochEntry entry : state.chain().entries()) {
-                state.home.epochBegan(state.id, entry);
+                state.home.appendEpoch(state.id, entry);
             }
         }
     }
@@ -145,7 +145,7 @@ public final class SegmentedLog implements PartitionLog {
                     + state.chain().lastEpoch());
         }
         EpochEntry entry = new EpochEntry(leaderEpoch, startOffset);
-        state.epochBegins(entry);
+        state.addEpoch(entry);
         writer.work().stage(entry);
     }
 
@@ -297,7 +297,7 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     /** Whether the log's own files have on disk what lies below {@code endOffset}, whatever the journal has. */
-    public boolean isFlushedItselfTo(long endOffset) {
+    public boolean isSegmentFlushedTo(long endOffset) {
         return state.offsets.segmentFlushedEnd() >= endOffset;
     }
 
@@ -305,7 +305,7 @@ public final class SegmentedLog implements PartitionLog {
     public CompletableFuture<Void> flush() {
         return writer.submitAction(Step.FLUSH, () -> {
             writer.flushOrFail();
-            writer.tellProgress();
+            writer.reportProgress();
         });
     }
 
@@ -374,7 +374,7 @@ public final class SegmentedLog implements PartitionLog {
     @Override
     public CompletableFuture<Void> markDamaged(String detail) {
         return writer.submitAction(Step.CHANGE, () -> {
-            if (!state.health.isServed()) {
+            if (!state.health.isReadable()) {
                 return;
             }
             Damage marked = state.health.mark(detail);
@@ -386,7 +386,7 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     /** The directory went offline: so does the log. */
-    public void wentOffline(LogException cause) {
+    public void failOffline(LogException cause) {
         writer.submitAction(Step.CHANGE, () -> writer.fail("directory", cause));
     }
 
@@ -398,7 +398,7 @@ public final class SegmentedLog implements PartitionLog {
                     writer.flushOrFail();
                 }
             } finally {
-                end();
+                closeFiles();
             }
         });
     }
@@ -407,12 +407,12 @@ public final class SegmentedLog implements PartitionLog {
     public CompletableFuture<Void> abandon() {
         return writer.submitAction(Step.CHANGE, () -> {
             writer.flushIfPossible(); // its files may be kept
-            end();
+            closeFiles();
         });
     }
 
     /** The process died: what is staged is released, and nothing else happens. */
-    public void forget() {
+    public void simulateCrash() {
         state.health.close();
         writer.work().refuse();
         writer.releaseGroup();
@@ -426,7 +426,7 @@ public final class SegmentedLog implements PartitionLog {
         }
     }
 
-    private void end() throws IOException {
+    private void closeFiles() throws IOException {
         state.health.close();
         writer.work().refuse();
         writer.closeActive();

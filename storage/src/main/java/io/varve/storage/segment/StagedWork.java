@@ -112,7 +112,7 @@ final class StagedWork {
     }
 
     /** Lets the tasks of other logs have the thread first. {@code flush} says that the flush of a group is next. */
-    void again(boolean flush) {
+    void reschedule(boolean flush) {
         Step next;
         synchronized (this) {
             next = flush ? Step.FLUSH : step();

@@ -34,7 +34,7 @@ final class TimeLookup {
     }
 
     Optional<TimestampOffset> find(long timestamp, long endOffset) throws LogException {
-        state.health.requireServed();
+        state.health.requireReadable();
         long end = Math.min(endOffset, state.offsets.writtenEnd());
         long start = state.offsets.start();
         Segments segments = state.segments();
@@ -45,7 +45,7 @@ final class TimeLookup {
             }
             if (segment.timestampBound() >= timestamp) {
                 Optional<TimestampOffset> found =
-                        reads.in(segment, (s, file) -> Optional.ofNullable(findIn(s, file, timestamp, start, end)));
+                        reads.withSegment(segment, (s, file) -> Optional.ofNullable(findIn(s, file, timestamp, start, end)));
                 if (found.isPresent()) {
                     return found;
                 }

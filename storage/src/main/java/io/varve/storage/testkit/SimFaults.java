@@ -22,7 +22,7 @@ final class SimFaults {
     private boolean any;
     private String message = EIO;
     private @Nullable Error error;
-    private int untilDeath;
+    private int untilCrash;
 
     void failAfter(Operation operation, int count) {
         untilFault[operation.ordinal()] = count;
@@ -42,23 +42,23 @@ final class SimFaults {
         error = newError;
     }
 
-    void dieAfter(int operations) {
-        untilDeath = operations;
+    void crashAfter(int operations) {
+        untilCrash = operations;
     }
 
-    boolean deathPlanned() {
-        return untilDeath > 0;
+    boolean crashPlanned() {
+        return untilCrash > 0;
     }
 
     /** Counts an operation that changes something; true if the process dies in it. */
-    boolean dying() {
-        return untilDeath > 0 && --untilDeath == 0;
+    boolean crashesNow() {
+        return untilCrash > 0 && --untilCrash == 0;
     }
 
     /** A process ended: what was meant for a moment of its life is off, what is wrong with the disk stays. */
     void processEnded() {
         java.util.Arrays.fill(untilFault, 0);
-        untilDeath = 0;
+        untilCrash = 0;
     }
 
     void clear() {

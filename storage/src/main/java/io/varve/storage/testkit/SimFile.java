@@ -18,7 +18,7 @@ final class SimFile implements SimNode {
     static final int SECTOR_BYTES = 512;
     private static final byte[] NOTHING = {};
 
-    private byte[] seen = NOTHING;
+    private byte[] cached = NOTHING;
     private int size;
     private byte[] disk = NOTHING;
     private int diskSize;
@@ -35,7 +35,7 @@ final class SimFile implements SimNode {
 
     boolean watched;
     /** A flush failed: some of that is not marked as dirty any more. */
-    private boolean tainted;
+    private boolean flushFailed;
 
     int size() {
         return size;
@@ -46,13 +46,13 @@ final class SimFile implements SimNode {
         return diverged;
     }
 
-    private void own(int capacity) {
+    private void makeWritable(int capacity) {
         if (shared) {
-            seen = Arrays.copyOf(seen, Math.max(capacity, seen.length));
+            cached = Arrays.copyOf(cached, Math.max(capacity, cached.length));
             disk = disk.clone();
             shared = false;
-        } else if (capacity > seen.length) {
-            seen = Arrays.copyOf(seen, Math.max(capacity, seen.length * 2));
+        } else if (capacity > cached.length) {
+            cached = Arrays.copyOf(cached, Math.max(capacity, cached.length * 2));
         }
     }
 
@@ -61,8 +61,8 @@ final class SimFile implements SimNode {
             return;
         }
         int end = at + length;
-        own(end);
-        source.get(seen, at, length);
+        makeWritable(end);
+        source.get(cached, at, length);
         int from = Math.min(at, size); // a gap before the write is zeros, written too
         size = Math.max(size, end);
         dirty.set(from / SECTOR_BYTES, (end - 1) / SECTOR_BYTES + 1);
@@ -72,14 +72,14 @@ final class SimFile implements SimNode {
     /** Fills {@code into} as far as the file goes. */
     int read(ByteBuffer into, long at) {
         int count = at >= size ? 0 : (int) Math.min(into.remaining(), size - at);
-        into.put(seen, at >= size ? 0 : (int) at, count);
+        into.put(cached, at >= size ? 0 : (int) at, count);
         return count;
     }
 
     void truncate(int newSize) {
         if (newSize < size) {
-            own(0);
-            Arrays.fill(seen, newSize, size, (byte) 0);
+            makeWritable(0);
+            Arrays.fill(cached, newSize, size, (byte) 0);
             size = newSize;
             smallestSize = Math.min(smallestSize, newSize);
             dirty.set(newSize / SECTOR_BYTES);
@@ -92,14 +92,14 @@ final class SimFile implements SimNode {
         if (!diverged) {
             return;
         }
-        own(0);
+        makeWritable(0);
         resizeDisk(size);
         for (int sector = dirty.nextSetBit(0); sector >= 0; sector = dirty.nextSetBit(sector + 1)) {
             toDisk(sector);
         }
         smallestSize = size;
         dirty.clear();
-        diverged = tainted;
+        diverged = flushFailed;
     }
 
     private void resizeDisk(int newSize) {
@@ -118,7 +118,7 @@ final class SimFile implements SimNode {
             if (end > diskSize) {
                 resizeDisk(end);
             }
-            System.arraycopy(seen, from, disk, from, end - from);
+            System.arraycopy(cached, from, disk, from, end - from);
         }
     }
 
@@ -126,7 +126,7 @@ final class SimFile implements SimNode {
     void failForce(SplittableRandom random) {
         writeBack(random, 2);
         dirty.clear();
-        tainted = diverged;
+        flushFailed = diverged;
     }
 
     /** The kernel writes one in {@code oneIn} dirty sectors on its own. They stay dirty: a later state of them may be lost. */
@@ -134,7 +134,7 @@ final class SimFile implements SimNode {
         if (!diverged) {
             return;
         }
-        own(0);
+        makeWritable(0);
         for (int sector = dirty.nextSetBit(0); sector >= 0; sector = dirty.nextSetBit(sector + 1)) {
             if (random.nextInt(oneIn) == 0) {
                 toDisk(sector);
@@ -156,17 +156,17 @@ final class SimFile implements SimNode {
         };
         // sizes below what was flushed are possible only after a truncation
         resizeDisk(Math.max(newSize, smallestSize));
-        settle();
+        dropCache();
     }
 
     /** What the disk has is all there is. */
-    private void settle() {
+    private void dropCache() {
         size = diskSize;
-        seen = Arrays.copyOf(disk, size);
+        cached = Arrays.copyOf(disk, size);
         smallestSize = size;
         dirty.clear();
         diverged = false;
-        tainted = false;
+        flushFailed = false;
     }
 
     private static int between(SplittableRandom random, int low, int high) {
@@ -175,25 +175,25 @@ final class SimFile implements SimNode {
 
     /** Rot: changes one bit as programs see it and as the disk has it. */
     void flip(long bit) {
-        own(0);
+        makeWritable(0);
         int at = (int) (bit / Byte.SIZE);
         byte mask = (byte) (1 << (bit % Byte.SIZE));
-        seen[at] ^= mask;
+        cached[at] ^= mask;
         if (at < diskSize) {
             disk[at] ^= mask;
         }
     }
 
     byte[] contents() {
-        return Arrays.copyOf(seen, size);
+        return Arrays.copyOf(cached, size);
     }
 
     /** A file of what programs see, all of it durable. */
     SimFile copy() {
         SimFile copy = new SimFile();
-        copy.seen = seen;
+        copy.cached = cached;
         copy.size = size;
-        copy.disk = seen;
+        copy.disk = cached;
         copy.diskSize = size;
         copy.smallestSize = size;
         copy.shared = true;

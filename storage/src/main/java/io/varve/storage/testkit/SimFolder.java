@@ -28,18 +28,18 @@ final class SimFolder implements SimNode {
         }
     }
 
-    private final NavigableMap<String, SimNode> seen = new TreeMap<>();
+    private final NavigableMap<String, SimNode> visible = new TreeMap<>();
     private final NavigableMap<String, SimNode> disk = new TreeMap<>();
     private final List<Change> pending = new ArrayList<>();
 
     @Nullable
     SimNode get(String name) {
-        return seen.get(name);
+        return visible.get(name);
     }
 
     /** Sorted by name. */
     NavigableMap<String, SimNode> names() {
-        return seen;
+        return visible;
     }
 
     void add(String name, SimNode node) {
@@ -51,17 +51,17 @@ final class SimFolder implements SimNode {
     }
 
     void rename(String from, String to) {
-        change(new Change(from, to, seen.get(from)));
+        change(new Change(from, to, visible.get(from)));
     }
 
     private void change(Change change) {
-        change.applyTo(seen);
+        change.applyTo(visible);
         pending.add(change);
     }
 
     /** Durable without a force, as if it had always been there. */
     void put(String name, SimNode node) {
-        seen.put(name, node);
+        visible.put(name, node);
         disk.put(name, node);
     }
 
@@ -83,14 +83,14 @@ final class SimFolder implements SimNode {
             }
         }
         pending.clear();
-        seen.clear();
-        seen.putAll(disk);
+        visible.clear();
+        visible.putAll(disk);
     }
 
     /** Everything below as programs see it, durable, in nodes of its own; contents are shared until they change. */
     SimFolder copy() {
         SimFolder copy = new SimFolder();
-        seen.forEach(
+        visible.forEach(
                 (name, node) -> copy.put(name, node instanceof SimFile file ? file.copy() : ((SimFolder) node).copy()));
         return copy;
     }

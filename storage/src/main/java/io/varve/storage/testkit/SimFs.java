@@ -55,7 +55,7 @@ public final class SimFs implements FileStore {
         }
     }
 
-    private static final Runnable NOBODY = () -> {};
+    private static final Runnable NO_LISTENER = () -> {};
 
     private final SplittableRandom random;
     private final SimTree tree = new SimTree(); // guarded by this
@@ -66,7 +66,7 @@ public final class SimFs implements FileStore {
     private int processes; // guarded by this; open files of earlier ones are dead
     private int openFiles; // guarded by this
     private boolean crashWithPowerLoss; // guarded by this
-    private Runnable deathListener = NOBODY; // guarded by this
+    private Runnable deathListener = NO_LISTENER; // guarded by this
 
     public SimFs(long seed) {
         random = new SplittableRandom(seed);
@@ -105,13 +105,13 @@ public final class SimFs implements FileStore {
      * back, as do {@link #crash} and {@link #clearFaults}.
      */
     public synchronized void crashAfter(int operations, boolean powerLoss) {
-        faults.dieAfter(operations);
+        faults.crashAfter(operations);
         crashWithPowerLoss = powerLoss;
     }
 
     /** Whether {@link #crashAfter} is still to come. */
     public synchronized boolean crashPlanned() {
-        return faults.deathPlanned();
+        return faults.crashPlanned();
     }
 
     /** Whether the last planned crash took the machine's power. */
@@ -187,7 +187,7 @@ public final class SimFs implements FileStore {
     /** Cuts a file as if it had always been that long. */
     public synchronized void cut(Path path, long size) {
         SimFile file = existing(path);
-        tree.grew(file, Math.min(0, size - file.size()));
+        tree.addUsedBytes(file, Math.min(0, size - file.size()));
         file.truncate((int) size);
         file.force();
     }
@@ -361,21 +361,21 @@ public final class SimFs implements FileStore {
 
     // ---- for open files, which hold the lock
 
-    private interface Doing {
+    private interface Mutation {
         void run();
     }
 
-    private void change(Doing doing) throws IOException {
-        if (faults.dying()) {
+    private void change(Mutation mutation) throws IOException {
+        if (faults.crashesNow()) {
             if (random.nextBoolean()) {
-                doing.run();
+                mutation.run();
             }
-            throw died();
+            throw crashNow();
         }
-        doing.run();
+        mutation.run();
     }
 
-    private IOException died() {
+    private IOException crashNow() {
         if (crashWithPowerLoss) {
             losePower();
         } else {
@@ -387,20 +387,20 @@ public final class SimFs implements FileStore {
 
     long write(Path path, SimFile file, ByteBuffer[] buffers, int first, int count, long at) throws IOException {
         faults.check(Operation.WRITE, path, random);
-        long asked = 0;
+        long requested = 0;
         for (int i = first; i < first + count; i++) {
-            asked += buffers[i].remaining();
+            requested += buffers[i].remaining();
         }
-        long room = capacityBytes == Long.MAX_VALUE ? asked : roomFor(file, at, asked);
-        if (room == 0 && asked > 0) {
+        long room = capacityBytes == Long.MAX_VALUE ? requested : roomFor(file, at, requested);
+        if (room == 0 && requested > 0) {
             throw new IOException("No space left on device");
         }
         if (shortWrites && room > 1 && random.nextInt(3) == 0) {
             room = 1 + random.nextInt((int) room);
         }
-        if (faults.dying()) {
+        if (faults.crashesNow()) {
             put(file, buffers, first, random.nextInt((int) room + 1), at);
-            throw died();
+            throw crashNow();
         }
         put(file, buffers, first, room, at);
         if (random.nextInt(4) == 0) {
@@ -409,9 +409,9 @@ public final class SimFs implements FileStore {
         return room;
     }
 
-    private long roomFor(SimFile file, long at, long asked) {
-        long within = Math.max(0, Math.min(asked, file.size() - at)); // overwriting needs no room
-        return Math.min(asked, within + Math.max(0, capacityBytes - tree.usedBytes()));
+    private long roomFor(SimFile file, long at, long requested) {
+        long within = Math.max(0, Math.min(requested, file.size() - at)); // overwriting needs no room
+        return Math.min(requested, within + Math.max(0, capacityBytes - tree.usedBytes()));
     }
 
     private void put(SimFile file, ByteBuffer[] buffers, int first, long bytes, long at) {
@@ -424,8 +424,8 @@ public final class SimFs implements FileStore {
             position += length;
             left -= length;
         }
-        tree.changes(file);
-        tree.grew(file, file.size() - before);
+        tree.markDirty(file);
+        tree.addUsedBytes(file, file.size() - before);
     }
 
     int read(Path path, SimFile file, ByteBuffer into, long at) throws IOException {
@@ -445,9 +445,9 @@ public final class SimFs implements FileStore {
 
     void truncate(SimFile file, long size) throws IOException {
         change(() -> {
-            tree.grew(file, Math.min(0, size - file.size()));
+            tree.addUsedBytes(file, Math.min(0, size - file.size()));
             file.truncate((int) size);
-            tree.changes(file);
+            tree.markDirty(file);
         });
     }
 

@@ -16,21 +16,21 @@ import org.jspecify.annotations.Nullable;
  * <p><i>confined to the {@code SimFs} lock</i>
  */
 final class SimTree {
-    private static final int TIDY_AT = 64;
+    private static final int PRUNE_AT = 64;
 
     private SimFolder root = new SimFolder();
     /** Nodes by path, to be found without a walk; never iterated, for that order would be one of chance. */
-    private final Map<Path, SimNode> known = new HashMap<>();
+    private final Map<Path, SimNode> nodesByPath = new HashMap<>();
     /** In the order in which they became dirty. Some are clean by now. */
     private List<SimFile> dirtyFiles = new ArrayList<>();
 
     private final List<SimFolder> dirtyFolders = new ArrayList<>();
-    private int tidyAt = TIDY_AT;
+    private int pruneAt = PRUNE_AT;
     private long usedBytes;
 
     @Nullable
     SimNode find(Path path) {
-        SimNode node = known.get(path);
+        SimNode node = nodesByPath.get(path);
         if (node == null) {
             Path parent = path.getParent();
             if (parent == null) {
@@ -38,7 +38,7 @@ final class SimTree {
             }
             node = find(parent) instanceof SimFolder folder ? folder.get(name(path)) : null;
             if (node != null) {
-                known.put(path, node);
+                nodesByPath.put(path, node);
             }
         }
         return node;
@@ -56,9 +56,9 @@ final class SimTree {
     }
 
     void add(SimFolder folder, Path path, SimNode node) {
-        changes(folder);
+        markDirty(folder);
         folder.add(name(path), node);
-        known.put(path, node);
+        nodesByPath.put(path, node);
         if (node instanceof SimFile file) {
             count(file);
         }
@@ -70,33 +70,33 @@ final class SimTree {
     }
 
     void remove(SimFolder folder, Path path) {
-        changes(folder);
-        forget(folder.get(name(path)), path);
+        markDirty(folder);
+        unlink(folder.get(name(path)), path);
         folder.remove(name(path));
     }
 
     void rename(SimFolder folder, Path from, Path to) {
-        changes(folder);
-        forget(folder.get(name(to)), to);
+        markDirty(folder);
+        unlink(folder.get(name(to)), to);
         SimNode node = folder.get(name(from));
         folder.rename(name(from), name(to));
-        known.remove(from);
+        nodesByPath.remove(from);
         if (node instanceof SimFolder) {
-            known.clear(); // all below it
+            nodesByPath.clear(); // all below it
         }
     }
 
-    private void forget(@Nullable SimNode node, Path path) {
-        known.remove(path);
+    private void unlink(@Nullable SimNode node, Path path) {
+        nodesByPath.remove(path);
         if (node instanceof SimFolder) {
-            known.clear();
+            nodesByPath.clear();
         } else if (node instanceof SimFile file) {
             file.named = false;
             usedBytes -= file.size();
         }
     }
 
-    private void changes(SimFolder folder) {
+    private void markDirty(SimFolder folder) {
         if (!folder.isDirty()) {
             dirtyFolders.add(folder);
         }
@@ -110,12 +110,12 @@ final class SimTree {
     }
 
     /** To be called after a file has changed. */
-    void changes(SimFile file) {
+    void markDirty(SimFile file) {
         if (file.watched) {
             return;
         }
         file.watched = true;
-        if (dirtyFiles.size() >= tidyAt) {
+        if (dirtyFiles.size() >= pruneAt) {
             List<SimFile> still = new ArrayList<>();
             for (SimFile each : dirtyFiles) {
                 each.watched = each.isDirty();
@@ -124,12 +124,12 @@ final class SimTree {
                 }
             }
             dirtyFiles = still;
-            tidyAt = Math.max(TIDY_AT, 2 * still.size());
+            pruneAt = Math.max(PRUNE_AT, 2 * still.size());
         }
         dirtyFiles.add(file);
     }
 
-    void grew(SimFile file, long bytes) {
+    void addUsedBytes(SimFile file, long bytes) {
         if (file.named) {
             usedBytes += bytes;
         }
@@ -146,11 +146,11 @@ final class SimTree {
             file.losePower(random);
             file.watched = false;
         }
-        settle();
+        resetTracking();
     }
 
-    private void settle() {
-        known.clear();
+    private void resetTracking() {
+        nodesByPath.clear();
         dirtyFolders.clear();
         dirtyFiles.clear();
         usedBytes = 0;
@@ -174,14 +174,14 @@ final class SimTree {
     /** All of {@code image}, and nothing else. */
     void replaceWith(SimFolder image) {
         root = image.copy();
-        settle();
+        resetTracking();
     }
 
     /** Makes a file durable that was not there, with what is above it. */
     void put(Path path, SimFile file) {
         SimNode old = find(path);
         folder(path.getParent()).put(name(path), file);
-        forget(old, path);
+        unlink(old, path);
         count(file);
     }
 

@@ -84,13 +84,13 @@ class CheckpointsTest {
     @Test
     void shouldForgetLogsThatWentWhenOneOfThemComesBack() throws Exception {
         write();
-        checkpoints.outdate(LOG);
+        checkpoints.markRemoved(LOG);
         assertThat(checkpoints.read().orElseThrow()).containsKey(LOG);
-        checkpoints.forget(new LogId(new UUID(1, 1), 1), Map::of); // another one
+        checkpoints.purge(new LogId(new UUID(1, 1), 1), Map::of); // another one
         assertThat(checkpoints.read().orElseThrow()).containsKey(LOG);
-        checkpoints.forget(LOG, Map::of);
+        checkpoints.purge(LOG, Map::of);
         assertThat(checkpoints.read().orElseThrow()).isEmpty();
-        checkpoints.forget(LOG, () -> {
+        checkpoints.purge(LOG, () -> {
             throw new AssertionError("written twice");
         });
     }

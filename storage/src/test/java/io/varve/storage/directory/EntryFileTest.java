@@ -49,11 +49,11 @@ class EntryFileTest {
 
             try (EntryFile again = EntryFile.open(disk.newProcess(), PATH, MAGIC, PAYLOAD_BYTES)) {
                 assertThat(again.damaged()).as("seed " + seed).isEqualTo(again.hasOnlyHoles());
-                assertThat(again.found())
+                assertThat(again.loadedEntries())
                         .as("seed " + seed)
                         .hasSizeGreaterThanOrEqualTo(durable)
                         .isSubsetOf(all);
-                assertThat(again.found().subList(0, durable)).isEqualTo(all.subList(0, durable));
+                assertThat(again.loadedEntries().subList(0, durable)).isEqualTo(all.subList(0, durable));
             }
         }
     }
@@ -69,7 +69,7 @@ class EntryFileTest {
         EntryFile file = EntryFile.inspect(disk, PATH, MAGIC, PAYLOAD_BYTES);
 
         assertThat(file.damaged()).isTrue();
-        assertThat(file.found()).contains(entries(40).get(39));
+        assertThat(file.loadedEntries()).contains(entries(40).get(39));
     }
 
     @Test

@@ -55,7 +55,7 @@ class JournalReclaimerTest {
 
     @Test
     void shouldAskManyLogsAtATimeAndGoOnWhenOneHasFlushed() {
-        freeing(100).go();
+        freeing(100).startFlushes();
         assertThat(asked).hasSize(32);
         flush(7).complete(null);
         assertThat(asked).hasSize(33);
@@ -69,20 +69,20 @@ class JournalReclaimerTest {
     @Test
     void shouldTakeThousandsThatNeedNoFlush() {
         atOnce = true;
-        freeing(100_000).go();
+        freeing(100_000).startFlushes();
         assertThat(asked).hasSize(100_000);
         assertThat(outcomes).containsExactly("freed");
     }
 
     @Test
     void shouldFreeAtOnceWhatNoLogNeeds() {
-        freeing(0).go();
+        freeing(0).startFlushes();
         assertThat(outcomes).containsExactly("freed");
     }
 
     @Test
     void shouldAskNobodyAnyMoreAfterAFailureAndTellItWhenAllHaveAnswered() {
-        freeing(100).go();
+        freeing(100).startFlushes();
         flush(0).completeExceptionally(new IllegalStateException("no space"));
         assertThat(asked).hasSize(32);
         assertThat(outcomes).isEmpty();

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>confined to one thread</i>
  */
-final class JournalFill {
+final class JournalReplay {
     private final FileStore files;
-    private final List<JournaledBatch> pieces;
+    private final List<JournaledBatch> batches;
     private final int maxBatchBytes;
     private final boolean chainRebuilt;
     private EpochChain chain;
@@ -34,21 +34,21 @@ final class JournalFill {
      * @param pieces all that the journal has of the log, in order
      * @param chainRebuilt from what the log's own files hold: the journal's batches may be of later epochs
      */
-    JournalFill(
-            FileStore files, List<JournaledBatch> pieces, int maxBatchBytes, EpochChain chain, boolean chainRebuilt) {
+    JournalReplay(
+            FileStore files, List<JournaledBatch> batches, int maxBatchBytes, EpochChain chain, boolean chainRebuilt) {
         this.files = files;
-        this.pieces = pieces;
+        this.batches = batches;
         this.maxBatchBytes = maxBatchBytes;
         this.chain = chain;
         this.chainRebuilt = chainRebuilt;
     }
 
     /** Goes on from where the file ends, at an offset and a position; returns whether there was anything. */
-    boolean fill(StoreFile into, long fromOffset, long fromPosition, IndexBuilder index) throws IOException {
+    boolean replay(StoreFile into, long fromOffset, long fromPosition, IndexBuilder index) throws IOException {
         offset = fromOffset;
         position = fromPosition;
         List<JournaledBatch> missing = new ArrayList<>();
-        for (JournaledBatch piece : pieces) {
+        for (JournaledBatch piece : batches) {
             if (piece.baseOffset() >= fromOffset) {
                 missing.add(piece);
             }
@@ -77,9 +77,9 @@ final class JournalFill {
             int read = from.read(batch, piece.position());
             batch.flip();
             if (chainRebuilt && read >= BatchHeader.SIZE_BYTES && BatchHeader.crc(batch, 0) == piece.crc()) {
-                learn(BatchHeader.partitionLeaderEpoch(batch, 0));
+                addEpochIfNew(BatchHeader.partitionLeaderEpoch(batch, 0));
             }
-            String problem = BatchVerdict.problem(batch, 0, read, maxBatchBytes, offset, chain);
+            String problem = BatchVerifier.problem(batch, 0, read, maxBatchBytes, offset, chain);
             if (problem == null
                     && (BatchHeader.crc(batch, 0) != piece.crc()
                             || BatchHeader.sizeInBytes(batch, 0) != piece.sizeBytes())) {
@@ -94,7 +94,7 @@ final class JournalFill {
             if (into.size() > position) {
                 into.truncate(position);
             }
-            index.see(offset, position, batch, 0);
+            index.addBatch(offset, position, batch, 0);
             into.writeFully(batch.duplicate(), position);
             position += piece.sizeBytes();
             offset = BatchHeader.nextOffset(batch, 0);
@@ -104,7 +104,7 @@ final class JournalFill {
         }
     }
 
-    private void learn(int epoch) {
+    private void addEpochIfNew(int epoch) {
         if (epoch > chain.lastEpoch()) {
             chain = chain.with(new EpochEntry(epoch, offset));
         }

@@ -5,13 +5,13 @@ import io.varve.storage.LogException;
 import java.io.IOException;
 
 /** A flush failed, whatever the reason: a full disk is no excuse then (P36). */
-final class FlushFailed extends IOException {
+final class JournalFlushException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    final LogException why;
+    final LogException failure;
 
-    FlushFailed(LogException why) {
-        super(why);
-        this.why = why;
+    JournalFlushException(LogException failure) {
+        super(failure);
+        this.failure = failure;
     }
 }

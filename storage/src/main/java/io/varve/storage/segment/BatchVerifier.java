@@ -7,8 +7,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Whether bytes are the batch that must stand at their place: size, CRC, density (I9) and the epoch chain. Together they cover every byte (I22). */
-final class BatchVerdict {
-    private BatchVerdict() {}
+final class BatchVerifier {
+    private BatchVerifier() {}
 
     /** What is wrong with the batch at {@code at}, or null. */
     static @Nullable String problem(
@@ -22,7 +22,7 @@ final class BatchVerdict {
             return "found a batch at offset " + baseOffset + ", expected " + expectedOffset;
         }
         int epoch = BatchHeader.partitionLeaderEpoch(b, at);
-        if (!chain.agrees(baseOffset, BatchHeader.nextOffset(b, at), epoch)) {
+        if (!chain.matches(baseOffset, BatchHeader.nextOffset(b, at), epoch)) {
             return "batch [" + baseOffset + ", " + BatchHeader.nextOffset(b, at) + ") has leader epoch " + epoch
                     + ", which does not match the epoch chain " + chain;
         }

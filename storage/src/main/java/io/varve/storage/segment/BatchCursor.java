@@ -12,7 +12,7 @@ import java.util.List;
  *
  * <p><i>confined to one thread</i>
  */
-final class BatchRun {
+final class BatchCursor {
     /** Sees one batch after another. */
     interface Visitor {
         /** False to see no more; this batch counts as not seen. */
@@ -27,28 +27,28 @@ final class BatchRun {
     private boolean stopped;
 
     /** From the first batch of the first segment on. */
-    BatchRun(LogState state, List<Segment> segments) {
+    BatchCursor(LogState state, List<Segment> segments) {
         this.state = state;
         this.segments = segments;
         offset = segments.get(0).baseOffset();
     }
 
     /** From the batch on that holds {@code from}, which must lie in one of the segments. */
-    static BatchRun from(LogState state, List<Segment> segments, long from, BatchFinder finder) throws IOException {
-        BatchRun run = new BatchRun(state, segments);
-        while (segments.get(run.index).endOffset() <= from) {
-            run.index++;
+    static BatchCursor from(LogState state, List<Segment> segments, long from, BatchFinder finder) throws IOException {
+        BatchCursor cursor = new BatchCursor(state, segments);
+        while (segments.get(cursor.index).endOffset() <= from) {
+            cursor.index++;
         }
-        Segment segment = segments.get(run.index);
-        StoreFile file = segment.acquireBriefly();
+        Segment segment = segments.get(cursor.index);
+        StoreFile file = segment.acquireTransient();
         try {
             HeaderWalk walk = finder.find(segment, file, from);
-            run.position = walk.position();
-            run.offset = walk.offset();
+            cursor.position = walk.position();
+            cursor.offset = walk.offset();
         } finally {
             segment.release();
         }
-        return run;
+        return cursor;
     }
 
     boolean isAtEnd() {
@@ -56,16 +56,16 @@ final class BatchRun {
     }
 
     /** Goes on until at least {@code maxBytes} were read or it is at the end; returns the bytes read. */
-    long go(long maxBytes, Visitor visitor) throws IOException {
+    long advance(long maxBytes, Visitor visitor) throws IOException {
         int maxBatchBytes = state.settings().maxBatchBytes();
         long read = 0;
         while (read < maxBytes && !isAtEnd()) {
             Segment segment = segments.get(index);
             long from = position;
-            StoreFile file = segment.acquireBriefly();
+            StoreFile file = segment.acquireTransient();
             try (BatchScan scan =
                     new BatchScan(file, position, segment.sizeBytes(), offset, maxBatchBytes, state.chain())) {
-                go(scan, from + maxBytes - read, visitor);
+                advance(scan, from + maxBytes - read, visitor);
                 if (scan.problem() != null) {
                     throw damaged(segment, scan.offset(), scan.position(), scan.problem());
                 }
@@ -82,7 +82,7 @@ final class BatchRun {
         return read;
     }
 
-    private void go(BatchScan scan, long untilPosition, Visitor visitor) throws IOException {
+    private void advance(BatchScan scan, long untilPosition, Visitor visitor) throws IOException {
         while (scan.position() < untilPosition && scan.next()) {
             if (!visitor.visit(scan.batch(), scan.at())) {
                 stopped = true;

@@ -13,7 +13,7 @@ import java.util.function.LongPredicate;
  *
  * <p><i>Confined to one thread.</i>
  */
-final class ProducerEnds {
+final class LastProducerBatches {
     private final LongPredicate isKnown;
     private final Map<Long, Ends> byProducer = new HashMap<>();
 
@@ -23,7 +23,7 @@ final class ProducerEnds {
         long markerOffset = -1;
     }
 
-    ProducerEnds(LongPredicate isKnown) {
+    LastProducerBatches(LongPredicate isKnown) {
         this.isKnown = isKnown;
     }
 

@@ -15,7 +15,7 @@ import java.util.List;
  *
  * <p><i>Confined to one thread.</i>
  */
-final class HeaderRun {
+final class HeaderCursor {
     /** The most that reading one header costs. */
     private static final long HEADER_COST_BYTES = 8 * 1024;
 
@@ -28,7 +28,7 @@ final class HeaderRun {
     private boolean isDamaged;
 
     /** @param segments all segments of the log, including the active one */
-    HeaderRun(List<Segment> segments, long endOffset, ColdReads reads) {
+    HeaderCursor(List<Segment> segments, long endOffset, ColdReads reads) {
         this.segments = segments;
         this.endOffset = endOffset;
         this.reads = reads;
@@ -45,16 +45,16 @@ final class HeaderRun {
     }
 
     /** Continues until about {@code maxBytes} were read, and returns the number of bytes read. */
-    long go(long maxBytes, BatchVisitor visitor) throws IOException {
+    long advance(long maxBytes, BatchVisitor visitor) throws IOException {
         long read = 0;
         while (read < maxBytes && !isAtEnd()) {
             long budget = maxBytes - read;
-            read += reads.briefly(segments.get(index), (segment, file) -> go(segment, file, budget, visitor));
+            read += reads.withSegmentTransient(segments.get(index), (segment, file) -> advance(segment, file, budget, visitor));
         }
         return read;
     }
 
-    private long go(Segment segment, StoreFile file, long maxBytes, BatchVisitor visitor) throws IOException {
+    private long advance(Segment segment, StoreFile file, long maxBytes, BatchVisitor visitor) throws IOException {
         long size = segment.sizeBytes();
         HeaderWalk walk = new HeaderWalk(file, position, size, offset);
         long read = 0;
